@@ -210,6 +210,8 @@ class _refusing:  # noqa: N801 - reads as a word in `with`
 def platform_recipes(folders: Folders, steps: Steps) -> list[Recipe]:
     """Images of Kubernetes itself and of the add-ons."""
     kube, coredns, localpath, contour = (programs.build(program, folders, steps) for program in programs.ALL)
+    if not programs.envoy().exists():
+        toolchain.fetch(steps)
     prefix = "localhost/holdfast"
     names = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
     kube_names = [f"{prefix}/{name}:{programs.KUBERNETES}" for name in names]
@@ -244,10 +246,11 @@ def platform_recipes(folders: Folders, steps: Steps) -> list[Recipe]:
             f"FROM {BASE_IMAGE}:1\nCOPY envoy /usr/local/bin/envoy\n",
             {"envoy": programs.envoy()},
         ),
+        # Holds the namespaces of a pod open, and collects orphaned processes.
         Recipe(
             [f"{prefix}/pause:{programs.PAUSE}"],
-            'FROM scratch\nCOPY pause /pause\nENTRYPOINT ["/pause"]\n',
-            {"pause": _pause(folders)},
+            'FROM scratch\nCOPY catatonit /catatonit\nENTRYPOINT ["/catatonit", "-P"]\n',
+            {"catatonit": Path("/usr/bin/catatonit")},
         ),
     ]
 
@@ -261,17 +264,6 @@ def _links(folders: Folders, names: Sequence[str]) -> Path:
             (unfinished / name).symlink_to("kube")
 
     return build_once(folders.cache / "programs" / f"links-{digest(names)}", build)
-
-
-def _pause(folders: Folders) -> Path:
-    """The program that holds a pod's namespaces open: sleeps, and collects orphans."""
-    source = Path(__file__).parent / "programs" / "pause.c"
-    target = folders.cache / "programs" / f"pause-{digest([source])}"
-    return build_once(target, lambda unfinished: _compile(source, unfinished))
-
-
-def _compile(source: Path, target: Path) -> None:
-    run(["gcc", "-Os", "-static", "-o", target, source])
 
 
 def remove_store(folders: Folders) -> None:

@@ -25,11 +25,12 @@ PACKAGES = {
     "iproute2": "ip",
     "nftables": "nft",
     "util-linux": "nsenter",
-    "gcc": "gcc",
-    "libc6-dev": "/usr/include/stdio.h",
+    "catatonit": "catatonit",
+    "debian-archive-keyring": "/usr/share/keyrings/debian-archive-keyring.gpg",  # Ubuntu has it in a package of its own
 }
-# GiB: build results 5, Go's caches 7, the nodes' disks 4, rounded up. With a warm cache only the nodes' disks are new.
-DISK_COLD_GIB = 18
+# GiB: build results 5, the nodes' disks 4, and until these are there as much for Go's caches, rounded up. With a warm
+# cache only the nodes' disks are new.
+DISK_COLD_GIB = 12
 DISK_WARM_GIB = 5
 MEMORY_GIB = 5  # an idle cluster with the jewelry-shop uses about 4
 

@@ -62,7 +62,7 @@ def test_who_is_not_root_is_told_so(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_full_disk_is_named_with_its_figures(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(machine, "free_gib", lambda _: 1.5)
-    with pytest.raises(Refusal, match=r"18 GiB are needed .* 1\.5 GiB are free") as refused:
+    with pytest.raises(Refusal, match=r"12 GiB are needed .* 1\.5 GiB are free") as refused:
         machine.require_disk(Folders(tmp_path / "cache", tmp_path / "state"), warm=False)
     assert refused.value.exit_code == ExitCode.NO_DISK_SPACE
 

@@ -1,0 +1,83 @@
+"""Programs of the embedded platform: built once, and what was only needed for compiling does not stay."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from subprocess import CompletedProcess
+
+import pytest
+
+from support.errors import ExitCode, Refusal
+from support.platforms.commands import CommandFailed
+from support.platforms.embedded import programs
+from support.platforms.embedded.layout import Folders
+from support.progress import Steps
+
+
+@pytest.fixture
+def folders(tmp_path: Path) -> Folders:
+    return Folders(cache=tmp_path / "cache", state=tmp_path / "state")
+
+
+@pytest.fixture
+def go(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, folders: Folders) -> list[str]:
+    """Stands in for Go: notes its commands, fills its caches and writes what was asked for."""
+    asked: list[str] = []
+    (tmp_path / "module/examples").mkdir(parents=True)
+
+    def run(words: list[object], **_: object) -> CompletedProcess[str]:
+        asked.append(" ".join(map(str, words[1:])))
+        for name in ("go-build", "go-mod"):
+            (folders.cache / name).mkdir(parents=True, exist_ok=True)
+        if "build" in words:
+            Path(str(words[words.index("-o") + 1])).touch()
+        return CompletedProcess([], 0, f"{tmp_path / 'module'}\n", "")
+
+    monkeypatch.setattr(programs, "run", run)
+    monkeypatch.setattr(programs, "go_root", lambda: tmp_path)
+    return asked
+
+
+def build(folders: Folders) -> list[Path]:
+    """All that a cluster needs, as `up` does it."""
+    built = [programs.build(program, folders, Steps()) for program in programs.ALL]
+    return [*built, programs.manifests_of(programs.CONTOUR, "contour", "examples", folders)]
+
+
+def left(folders: Folders) -> set[str]:
+    return {path.name for path in folders.cache.iterdir()}
+
+
+def test_programs_share_what_is_compiled_and_only_they_stay(go: list[str], folders: Folders) -> None:
+    programs.build(programs.KUBE, folders, Steps())
+    assert left(folders) == {"programs", "go-build", "go-mod"}, "the next one needs them"
+    build(folders)
+    assert left(folders) == {"programs"}
+    programs.build(programs.JAEGER, folders, Steps())
+    assert left(folders) == {"programs"}
+
+
+def test_no_compiler_is_needed_for_what_is_built(
+    go: list[str], folders: Folders, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    built = build(folders)
+    go.clear()
+    monkeypatch.setattr(programs, "go_root", lambda: Path("/not/there"))
+    assert build(folders) == built
+    assert go == []
+
+
+def test_a_build_that_failed_goes_on_where_it_stopped(
+    go: list[str], folders: Folders, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def run(*_: object, **__: object) -> None:
+        for name in ("go-build", "go-mod"):
+            (folders.cache / name).mkdir()
+        raise CommandFailed(["go"], 1, "no space left")
+
+    monkeypatch.setattr(programs, "run", run)
+    with pytest.raises(Refusal, match="no space left") as refused:
+        build(folders)
+    assert refused.value.exit_code == ExitCode.BUILD_FAILED
+    assert left(folders) == {"programs", "go-build", "go-mod"}
+    assert not programs.are_built(folders)
