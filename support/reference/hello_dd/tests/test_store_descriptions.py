@@ -52,7 +52,7 @@ def test_every_switch_is_guarded_once_and_in_the_catalogue():
 
 def test_every_folder_of_a_variant_is_there_and_used():
     named = {entry["id"] for entry in _variants() if entry["kind"] == "fresh"}
-    assert named == {path.name for path in (HOME / "sabotages").iterdir() if path.suffix != ".yaml"}
+    assert named == {path.name for path in (HOME / "sabotages").glob("*-[SH]-*")}
 
 
 def test_ids_are_unique():

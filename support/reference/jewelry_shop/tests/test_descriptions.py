@@ -69,7 +69,7 @@ def test_every_switch_is_guarded_in_the_code_and_in_the_catalogue():
 def test_every_folder_and_every_script_of_a_variant_is_there_and_used():
     named = {entry["id"] for entry in _catalogue() if entry["kind"] == "fresh"}
     named |= {step["run"].get("script") for entry in _catalogue() for step in entry.get("steps", []) if "run" in step}
-    assert named - {None} == {path.name for path in (HOME / "sabotages").iterdir() if path.suffix != ".yaml"}
+    assert named - {None} == {path.name for path in (HOME / "sabotages").glob("*-[SH]-*")}
 
 
 def test_ids_are_unique():
