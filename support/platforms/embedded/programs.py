@@ -41,11 +41,11 @@ class Program:
         return HERE / "programs" / (self.module or self.name)
 
 
-KUBE = Program("kube", "./kube", 240, link_flags=_KUBE_FLAGS, module="kubernetes")
+KUBE = Program("kube", "./kube", 400, link_flags=_KUBE_FLAGS, module="kubernetes")
 COREDNS = Program("coredns", "./coredns", 10, module="kubernetes")
 LOCAL_PATH = Program("localpath", "github.com/rancher/local-path-provisioner", 5, module="kubernetes")
 # It cannot be compiled with the libraries of this Kubernetes; of all others it has the same versions.
-CONTOUR = Program("contour", "github.com/projectcontour/contour/cmd/contour", 45)
+CONTOUR = Program("contour", "github.com/projectcontour/contour/cmd/contour", 105)
 ALL = (KUBE, COREDNS, LOCAL_PATH, CONTOUR)
 # No part of a cluster: built when somebody first needs an image with them, so they are not among ALL.
 VEGETA = Program("vegeta", ".", 25)
