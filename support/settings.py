@@ -18,6 +18,7 @@ WORKER_VARIABLE = "HOLDFAST_WORKER"
 _RUN_LETTERS = 6  # 36^6 names: two runs of a year never share one, and the short names of shops stay short
 _RUN_NAME = set(string.ascii_lowercase + string.digits)
 _PATIENCE_FROM, _PATIENCE_TO = 0.1, 20.0  # below, nothing is ever ready; above, a hung run blocks a whole night
+_SLOWEST_PACE = 10.0  # customers a second: fewer would be too few for a verdict while a fault lasts
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +29,10 @@ class Settings:
     keep: Keep  # which scenarios leave their shops and objects behind
     run: str  # name of this run, in everything that it creates
     worker: str = ""  # number of this process among the workers of a parallel run; empty: the only one
+
+    def pace(self, usual: float) -> float:
+        """Customers a second on this machine: those who overload a slow one say nothing of a failure."""
+        return min(usual, max(_SLOWEST_PACE, usual / self.patience))
 
     def lines(self) -> list[str]:
         """One line per setting, for the start of a run and the report's environment page."""

@@ -96,10 +96,14 @@ class Installation:
         suite = world.suite
         self.cluster, self.profile, self.run = suite.cluster, about(suite.profile, world.subject), suite.run
         self.namespace, self._alone = suite.profile.cluster.namespace, bool(world.subject)
-        self._observer, self._clean_up = suite.observer, world.register
+        self._suite, self._observer, self._clean_up = suite, suite.observer, world.register
         self._opened: list[PublicWay] = []
         # Registered before anything else, so that it comes last: what is cleaned up may still need the way.
         world.register("close the way through the entrance", self._close)
+
+    def pace(self, usual: float) -> float:
+        """How many customers a second come in this run, where usually so many do."""
+        return self._suite.settings.pace(usual)
 
     # What only a system can tell; without one the components rely on what they see themselves.
 

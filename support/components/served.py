@@ -19,8 +19,8 @@ from support.observers.verdicts import Service, service
 from support.waiting import Deadline, Unknown
 from support.world import World
 
-# Requests without which nothing is said. Of customers who come while instances are taken away, those of a minute or
-# more (see Traffic): at 25 a second they are 1500, of which a single one that fails is seen.
+# Requests without which nothing is said.
+_SINCE_TAKEN = 3000  # after an instance was taken away, as the catalogues promise: a slower pace takes longer
 _DURING_FAULT = 150  # sales while something lasts: 15 of the 20 seconds of the shortest such fault
 _DURING_GROWTH = 1000  # a tenth of a percent of them is one
 _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many were served
@@ -86,17 +86,16 @@ def _during(incident: Incident) -> Served:
 
 
 def _since_taken(world: World, taken: Taken) -> Served:
-    """From the first instance that was taken away until the last one is replaced, for a minute at least."""
+    """From the first instance that was taken away until the last one is replaced and enough customers have come."""
     traffic, deletion = world.traffic, world.things.find(Deletion)
     if deletion:
         await_full_number(world, deletion.part)
-    needed = int(traffic.watched * sum(traffic.run.journal.rates.values()))
-    _await_requests(world, taken, needed)
+    _await_requests(world, taken, _SINCE_TAKEN)
     journal = traffic.stop()
     attempts = journal.attempts()
     pause = _longest_pause(traffic)
     found = service(attempts, taken.since, max(one.start for one in attempts))
-    return _served(found, needed, why_turned_away(world, found.errors), pause)
+    return _served(found, _SINCE_TAKEN, why_turned_away(world, found.errors), pause)
 
 
 def _served(found: Service, needed: int, causes: Sequence[str], pause: float = 0.0) -> Served:
@@ -113,7 +112,7 @@ def _await_requests(world: World, taken: Taken, needed: int) -> None:
     enough: ComplaintMatcher[int] = without_complaints(
         f"{needed} requests", lambda seen: [] if seen >= needed else [f"{seen} requests so far"]
     )
-    within = traffic.watched + world.suite.limits.settle
+    within = needed / sum(traffic.run.journal.rates.values()) + world.suite.limits.settle
     world.eventually(count, enough, within, "The customers did not make enough requests", must_take_it=True)
 
 

@@ -48,7 +48,6 @@ class Traffic:
     instances: list[str] = field(default_factory=list)  # names of the instances that are sold at in turn
     settled_until: float = float("inf")  # all attempts that began before had ended when `settle` was content
     needed: int = NEEDED  # confirmed attempts before and after a fault without which nothing is said
-    watched: float = 60.0  # seconds for which requests count from the first instance on that was taken away
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
     abandoned: bool = False  # whether the observer was lost before it could be read to the end

@@ -22,7 +22,6 @@ if TYPE_CHECKING:  # the system knows its customers
 LOOKS, WRITES = "looks", "writes"
 _TITLES = {LOOKS: "looks at pages", WRITES: "writes"}
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
-_WATCHED_S = 120.0  # seconds: at 25 looks a second 3000, of which a single one that fails is seen
 _HOPS = 5  # redirects from one page to the next; a browser gives up after 20, a person before
 _MOVED = (301, 302, 303, 307, 308)
 _BROWSER = {"Accept": "text/html, */*"}  # some websites answer programs otherwise than people
@@ -104,7 +103,7 @@ def _write(system: AnySystem, rate: float) -> Visitors:
 
 def _come(system: AnySystem, probe: ProbeSpec, kept: Written | None = None) -> Visitors:
     run, ledger = system.observer.start(ProbePlan([probe], LONGEST_S)), kept.ledger if kept else ""
-    return Visitors(run, ledger, probe.name, titles=_TITLES, watched=_WATCHED_S, system=system, kept=kept)
+    return Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
 
 
 # What customers do, and how often in a second: a single one who is turned away shows within two minutes, and whoever
@@ -119,4 +118,4 @@ DOING: Mapping[str, tuple[Callable[[AnySystem, float], Visitors], float]] = {
 def come(system: AnySystem, doing: str) -> Visitors:
     """Customers who do this all the time, whatever happens to the website."""
     begin, rate = DOING[doing]
-    return begin(system, rate)
+    return begin(system, system.pace(rate))

@@ -102,7 +102,7 @@ def _come(system: HelloDD, probe: ProbeSpec, ledger: str = "") -> Customers:
 # shows a single one who is turned away.
 DOING: Mapping[str, tuple[Callable[[HelloDD, float], Customers], float]] = {
     "buying": (_buy, 20.0),
-    "looking at goods": (_look, 25.0),
+    "looking at goods": (_look, 50.0),
     "looking up their orders": (_look_up, 25.0),
 }
 
@@ -110,7 +110,7 @@ DOING: Mapping[str, tuple[Callable[[HelloDD, float], Customers], float]] = {
 def come(system: HelloDD, doing: str) -> Customers:
     """Customers who do this all the time, whatever the store does."""
     begin, rate = DOING[doing]
-    return begin(system, rate)
+    return begin(system, system.pace(rate))
 
 
 def crowd(system: HelloDD, number: int) -> LoadPlan:

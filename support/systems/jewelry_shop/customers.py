@@ -276,11 +276,10 @@ def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
 
 # What customers do, and how often in a second. Buying shows by the tenth of a second how long the shop is away; who
 # looks comes more often, so that a minute shows a single one who is turned away, but no more than usual before a rush.
-# A shop on two slow processors must carry them with ease: customers who overload it say nothing of a failure.
 DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
-    "buying": (buy, 10.0),
-    "looking and buying": (trade, 25.0),
-    "looking at goods": (look, 25.0),
+    "buying": (buy, 20.0),
+    "looking and buying": (trade, 50.0),
+    "looking at goods": (look, 50.0),
     "looking at goods as usual": (look, 10.0),
     "looking at goods at every instance": (look_at_instances, 5.0),
 }
@@ -289,4 +288,4 @@ DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
 def come(system: JewelryShop, doing: str) -> Customers:
     """Customers of a new shop who do this all the time, whatever the shop does."""
     begin, rate = DOING[doing]
-    return begin(system, rate)
+    return begin(system, system.pace(rate))

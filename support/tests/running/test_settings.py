@@ -37,6 +37,13 @@ def test_an_unreadable_value_is_refused_by_name(name: str, value: str) -> None:
     assert refusal.value.exit_code == ExitCode.USAGE
 
 
+@pytest.mark.parametrize(
+    ("patience", "usual", "pace"), [("1", 50, 50), ("2", 50, 25), ("20", 50, 10), ("2", 5, 5), ("0.5", 20, 20)]
+)
+def test_customers_come_less_often_to_a_slow_machine(patience: str, usual: float, pace: float) -> None:
+    assert settings_from({"HOLDFAST_PATIENCE": patience}).pace(usual) == pace
+
+
 def test_patience_scales_every_limit_but_the_promised_refusal() -> None:
     usual, patient = Limits(), Limits().scaled(3)
     assert patient.warm_up == 3 * usual.warm_up
