@@ -5,7 +5,7 @@ Feature: A website without one of its instances
   machine is mended, or a place is needed elsewhere. Whoever sees an error then may
   not come back.
 
-  Rule: Customers hardly notice when an instance is lost
+  Rule: The other instances serve the customers when one is lost
 
     Background:
       Given customers are looking at pages

@@ -49,7 +49,7 @@ class Victim:
 
     def fates(self) -> list[str]:
         """Everything that can happen to it."""
-        return [*self.losses, *(f"{trouble} for some time" for trouble in self.troubles)]
+        return [*self.losses, *(f"{trouble} for ... seconds" for trouble in self.troubles)]
 
     def _possible(self, refused: str) -> str:
         return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"

@@ -29,7 +29,7 @@ Feature: Broken services are left alone
   Rule: Only a failure of the service itself counts
 
     @HD-284 @disruptive @needs.fault_proxy
-    Scenario: Unknown products and refused orders cut nobody off
+    Scenario: Unknown products and refused orders do not count as failures of a service
       When 20 customers open the page of an unknown product one after the other
       And 20 customers buy 11 pieces each one after the other
       And a customer opens the page of the product

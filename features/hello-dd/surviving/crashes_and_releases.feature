@@ -1,13 +1,13 @@
 Feature: Crashes and releases
 
-  Each service runs several times; such a running copy is called an instance.
-  Instances crash, and new versions come every week, while customers are buying.
-  Neither is a reason to lose a customer or an order.
-
-  Background:
-    Given customers are buying
+  The gateway and the stock service run several times; such a running copy is
+  called an instance. Instances crash, and new versions come every week. A crash
+  must not cost an order, and a new version must not cost a customer.
 
   Rule: A lost instance costs customers a few seconds at most, and no order
+
+    Background:
+      Given customers are buying
 
     @HD-361 @critical @disruptive
     Scenario Outline: Customers can buy again soon after an instance of the <service> is killed
@@ -23,14 +23,17 @@ Feature: Crashes and releases
 
   Rule: Customers do not notice a release, and a broken version never takes over
 
+    Background:
+      Given customers are looking at goods
+
     @HD-363 @disruptive
-    Scenario: A new version is released while customers are buying
+    Scenario: A new version is released while customers look at goods
       When a new version is released
       Then the release is complete within 2 minutes
       And no customer was turned away
 
     @HD-363 @disruptive
-    Scenario: A version that cannot start never replaces one that works
+    Scenario: A version that cannot be downloaded never replaces one that works
       When a version with a program that cannot be downloaded is released
       Then the release is reported as stuck within 2 minutes
       When the release is withdrawn

@@ -29,7 +29,7 @@ Feature: Failing and slow services
 
     @HD-241 @critical @disruptive @needs.fault_proxy
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
-      Looking up an old order needs neither service, so nobody has to wait for it.
+      Looking up an old order needs neither service, so these customers are served within 300 milliseconds.
       A new order cannot be confirmed meanwhile, so all pieces are left.
 
       Given customers are looking up their orders
@@ -70,7 +70,7 @@ Feature: Failing and slow services
         | is cut off              |
 
     @HD-261 @disruptive @needs.fault_proxy
-    Scenario: A service that fails all the time is called twice at most
+    Scenario: A service that fails all the time is called only twice for one page
       When the price service cannot be reached for 20 seconds
       And a customer opens the page of the product
       Then the right stock is shown, and the rest is said to be missing

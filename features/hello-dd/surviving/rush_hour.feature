@@ -8,7 +8,8 @@ Feature: Rush hour
     @HD-321 @disruptive
     Scenario: Almost all pages take less than half a second when a hundred customers come
       A customer opens two pages a second. The number of customers grows for a minute and a half.
+      Whoever is shown a wrong page counts as turned away.
 
       When the number of customers grows to 100
-      Then 95 % of the served customers waited at most 500 milliseconds
-      And at most 10 % of customers were turned away
+      Then at most 10 % of customers were turned away
+      And 95 % of the served customers waited at most 500 milliseconds

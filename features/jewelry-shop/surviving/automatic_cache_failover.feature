@@ -52,12 +52,12 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       And the cache accepts new data again within 30 seconds
 
     @JS-604 @disruptive
-    Scenario: A lost cache server comes back as a copy and never as a second leader
+    Scenario: A lost copy of the cache comes back as a copy and never as a second leader
       When a copy of the cache is killed without warning
       Then there was never more than one leading cache server
       And the cache is complete again within 60 seconds
 
-  Rule: Customers and salespeople do not notice when the cache does not answer
+  Rule: Sales go on and sign-ins are kept when the cache does not answer
 
     An instance is one of several running copies of the application.
 
@@ -80,7 +80,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       And no instance of the application was taken out of service
 
     @JS-606 @disruptive @needs.own.web_sign_in
-    Scenario: Nobody has to sign in again after the leading cache server was lost
+    Scenario: Nobody has to sign in again when the leading cache server does not answer
       Given the owner of "Goldregen" is signed in on the website
       When the leading cache server stops answering for 30 seconds
       Then the owner is recognised within 12 seconds

@@ -21,7 +21,7 @@ Feature: Sales survive the loss of a machine
       And every confirmed sale is stored exactly once
 
     @JS-512 @critical @destructive @needs.nodes.3 @needs.node_network
-    Scenario: A leader that is cut off stops accepting sales, and none is lost
+    Scenario: A leader that is cut off is replaced, and no sale is lost
       Given a program on this machine keeps writing to the leading database
       When the machine of the leading database is cut off from the network for 50 seconds
       Then customers can buy again within 45 seconds

@@ -28,7 +28,9 @@ def test_every_sentence_has_an_explanation_and_an_example() -> None:
         assert "<" not in about[-1].partition("(")[0], "an example has values, not names of columns"
     words = {entry[0].removesuffix(" is one of"): entry[1:] for entry in paragraphs if entry not in entries}
     assert words["Readable"] == ["    logs", "    settings"]
-    assert "    every database: is restarted, or is killed without warning, or freezes for some time" in words["Victim"]
+    assert (
+        "    every database: is restarted, or is killed without warning, or freezes for ... seconds" in words["Victim"]
+    )
     assert "    a background worker: hangs" in words["Victim"], "what only one system has"
 
 
