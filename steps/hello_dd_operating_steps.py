@@ -37,7 +37,7 @@ def manager_orders_mistaken_report(context: BehaveContext, mistake: tuple[int, s
 
 @then("the report is finished with the right figures within {limit:Duration}")
 def report_is_finished(context: BehaveContext, limit: Duration) -> None:
-    """It says of the scenario's product what is stored, and its totals are those of its lines."""
+    """It says of the scenario's product what is stored, has no line twice, and its totals add up."""
     reports.demand_finished(context.world, limit)
 
 

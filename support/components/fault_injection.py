@@ -22,6 +22,7 @@ from support.errors import Refusal
 from support.expect import expect
 from support.faults import history
 from support.faults.base import Fault, FaultRunner, Injection, Marker
+from support.faults.calls import CallsDisturbed
 from support.faults.machines import ClusterPowerOff, MachineFault
 from support.matchers import ComplaintMatcher, without_complaints
 from support.platforms.base import NodeFaults
@@ -30,6 +31,7 @@ from support.world import World
 
 # Seconds for which the shop must be whole before the next scenario: one good look may fall between two bad ones.
 _CALM_S = 5.0
+_CALM_AFTER_CALLS_S = 1.0  # no instance was touched, so none is announced anew: some looks for circuit breakers
 # After a machine has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
 _CALM_AFTER_MACHINE_S = 25.0
 _KILLED_S = 10.0  # seconds after its time until an instance that does not end by itself is gone
@@ -47,7 +49,7 @@ class Injector:
     sizes: Mapping[str, int]  # of what an autoscaler sizes, before the first fault
     arranged: Arrangement  # before the first fault
     open: list[Injection] = field(default_factory=list)
-    calm: float = _CALM_S  # seconds for which full strength must hold
+    calm: float = 0.0  # seconds for which full strength must hold
     struck: bool = False  # whether anything may have been broken
 
     @property
@@ -57,7 +59,7 @@ class Injector:
 
     def inject(self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False) -> Injection:
         """Injects a fault between two marks of the probes. `hit`: instances whose restart it explains."""
-        self.calm = _CALM_AFTER_MACHINE_S if isinstance(fault, MachineFault | ClusterPowerOff) else self.calm
+        self.calm = max(self.calm, _calm_after(fault))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is
         # demanded, then shops are removed.
@@ -113,6 +115,12 @@ class Injector:
 
     def _told(self, reason: str) -> str:
         return f"{reason} ({self.system.always})" if self.system.always else reason
+
+
+def _calm_after(fault: Fault) -> float:
+    if isinstance(fault, MachineFault | ClusterPowerOff):
+        return _CALM_AFTER_MACHINE_S
+    return _CALM_AFTER_CALLS_S if isinstance(fault, CallsDisturbed) else _CALM_S
 
 
 def injector(world: World) -> Injector:

@@ -1,13 +1,16 @@
-"""Why an answer took long: services that could have been called at the same moment were called one after the other."""
+"""Why an answer took long: services were called one after the other, or one of them held everybody up."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from itertools import pairwise
+from math import ceil
 
 from support.components.calls.proxy import CallProxy, proxy_of
+from support.components.incident import Incident
 from support.components.looked_up import Answers, come_within
 from support.expect import expect
+from support.faults.calls import CallsDisturbed
 from support.world import World
 
 _FELT_MS = 100  # of a call that somebody notices who has to wait for it
@@ -18,8 +21,26 @@ def demand_answers(world: World, limit: float) -> None:
     answers = world.things.latest(Answers)
     trouble = answers.trouble(limit)
     if trouble and world.installation.profile.fault_proxy:
-        trouble = [*called_in_turn(proxy_of(world.installation), answers.ids), *trouble]
+        proxy, incident = proxy_of(world.installation), world.find_incident(Incident)
+        trouble = [
+            *(held_up(proxy, incident, limit) if incident else ()),
+            *called_in_turn(proxy, answers.ids),
+            *trouble,
+        ]
     expect(trouble, come_within(limit), answers.unserved)
+
+
+def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
+    """Whether customers for whom a disturbed service is never called had to wait `limit` seconds for it, too."""
+    fault, attempts = incident.injection.fault, incident.traffic.attempts(incident.traffic.leading)
+    if not isinstance(fault, CallsDisturbed) or not attempts:
+        return []
+    now = attempts[-1].start
+    before = [one for one in attempts if one.end < incident.fault]
+    calls = [call for call in proxy.calls(fault.service, ceil(now - attempts[0].start)) if call["fault"] != fault.id]
+    slow = [one for one in attempts if one.start >= incident.fault and min(one.end, now) - one.start >= limit]
+    needed = 2 * len(calls) >= len(before)  # by most of them: a few calls are made for others
+    return [f"{len(slow)} requests that do not need the {fault.service} waited for it"] if slow and not needed else []
 
 
 def called_in_turn(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:

@@ -220,7 +220,9 @@ def _not_serving(story: Release, seen: Rollout) -> list[str]:
     if len(well) >= wanted:
         return []
     gone = ", ".join(pod.name for pod in story.old if pod not in well)
-    return [f"{len(well)} of {wanted} old instances serve ({gone} do not)"]
+    at_once = seen.body["spec"].get("strategy", {}).get("type") == "Recreate"
+    why = ["all old instances are ended before a new one starts (strategy Recreate)"] if at_once else []
+    return [*why, f"{len(well)} of {wanted} old instances serve ({gone} do not)"]
 
 
 def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[str]:

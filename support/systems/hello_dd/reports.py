@@ -117,7 +117,7 @@ def _empty(report: Answer) -> list[str]:
 
 
 def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[Answer]:
-    """Matches a finished report with this line in it, whose totals are the sums of its lines.
+    """Matches a finished report with this line in it and none twice, whose totals are the sums of its lines.
 
     Raises Unknown when it took fewer attempts: then its worker was not lost while it was busy with it.
     """
@@ -131,6 +131,9 @@ def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[An
         line: Row = next((one for one in lines if one["productId"] == stored["productId"]), {})
         sums = {total: sum(one[name] for one in lines) for total, name in _TOTALS.items()}
         wrong = differences(sums, report.told("result.totals"), list(sums))
+        twice = len(lines) - len({one["productId"] for one in lines})
+        if twice:
+            return [f"the report was made more than once: {twice} of its lines are there again"]
         return [*differences(stored, line, list(stored)), *(f"total: {text}" for text in wrong)]
 
     return without_complaints("a finished report with the right figures", complaints)

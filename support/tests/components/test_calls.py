@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -15,13 +16,14 @@ from support.clients.http import trace_id, traceparent
 from support.components import incident
 from support.components.calls import disturbed
 from support.components.calls.counted import called, count
-from support.components.calls.order import called_in_turn
+from support.components.calls.order import called_in_turn, held_up
 from support.components.calls.proxy import proxy_of
 from support.components.calls.traces import Span, read_spans, show_each_service
 from support.faults.base import FaultRunner
 from support.faults.guards import Guards
 from support.faults.intents import InContainer, read_all
 from support.faults.proof import FaultFailed
+from support.observers.attempts import Attempt
 from support.tests.fakes.proxy_fake import CUT, NOTHING, PRICE, STOCK, ProxyCluster, running_proxy
 from support.waiting import Unknown, eventually
 
@@ -152,6 +154,20 @@ def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyClust
     running.call(STOCK, request="last")
     eventually(lambda _: proxy.calls(STOCK)[-1]["request_id"], equal_to("last"), 5, "The calls must be in the log")
     assert called_in_turn(proxy, ["at-once"]) == []
+
+
+@pytest.mark.parametrize(("calls", "waited", "named"), [(1, 3.0, True), (10, 3.0, False), (1, 0.1, False)])
+def test_a_service_that_holds_up_those_who_do_not_need_it_is_named(
+    running: ProxyCluster, calls: int, waited: float, named: bool
+) -> None:
+    attempts = [Attempt("looks", at, at, at, at + (waited if at >= 10 else 0.1), "ok") for at in range(15)]
+    hung: Any = SimpleNamespace(
+        fault=10.0,
+        injection=SimpleNamespace(fault=proxy_of(running.installation).disturbance(PRICE, "kind=hang", 20)),
+        traffic=SimpleNamespace(leading="looks", attempts=lambda _: attempts),
+    )
+    proxy: Any = SimpleNamespace(calls=lambda *_: [{"fault": "-"}] * calls)
+    assert held_up(proxy, hung, 2.0) == ([f"3 requests that do not need the {PRICE} waited for it"] if named else [])
 
 
 def test_calls_are_counted_for_each_request(running: ProxyCluster) -> None:

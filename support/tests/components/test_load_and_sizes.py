@@ -163,6 +163,12 @@ def test_a_crowd_is_judged_by_the_moments_at_which_each_was_to_come() -> None:
         crowd.what_they_got(LoadResult(tuple(served), 200), 10)
 
 
+def test_a_quiet_beginning_does_not_hide_a_slow_peak() -> None:
+    served = tuple(replace(attempt(at / 10), end=at / 10 + (0.9 if at >= 97 else 0.1)) for at in range(100))
+    waited = [crowd.what_they_got(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
+    assert waited == pytest.approx([0.1, 0.9])
+
+
 def pod(name: str, ip: str) -> dict[str, Any]:
     status = {"podIP": ip, "phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
     return {"metadata": {"name": name, "uid": name}, "status": status}

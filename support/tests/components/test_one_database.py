@@ -114,9 +114,9 @@ def over(cluster: FakeCluster, members: Any, profile: str) -> World:
 
 def test_its_leader_is_lost_and_everything_must_be_whole_again(world: World) -> None:
     database, ready = world.the(Postgres, "orders"), injector(world)
-    ready.calm = 0.0
     before = database.leading_pod()
     ready.once(database.lost(before), [before])
+    ready.calm = 0.0
     assert database.leading_pod().uid != before.uid
     ready.demand_full_strength(1)
     assert world.invariants == {}, "the promise of a shop"

@@ -107,9 +107,9 @@ def test_a_change_that_is_not_finished_is_a_dispute(world: World) -> None:
 
 def test_it_is_asked_for_another_leader_as_its_own_command_does(world: World) -> None:
     database, ready = world.the(Postgres), injector(world)
-    ready.calm = 0.0
     before = database.leading_pod()
     ready.once(database.manager.handover(before, "orders-3", awaited=True), [before])
+    ready.calm = 0.0
     assert database.leading_pod().name == "orders-3"
     ended, _, *rest = map(str, database.history()[0])
     assert (int(ended), HistoryEntry(True, *rest).lacks()) == (1, [])

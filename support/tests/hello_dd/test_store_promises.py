@@ -226,6 +226,7 @@ RIGHT, NO_STOCK = reports.has_the_right_figures(LINE), reports.has_failed_becaus
         (RIGHT, report(result={"lines": [LINE], "totals": TOTALS | {"stock": 20}}), "total: stock is 20 instead of 10"),
         (RIGHT, report(result={"lines": [], "totals": TOTALS}), "productId is missing"),
         (NO_STOCK, EMPTY, "a report was called completed and has no result"),
+        (RIGHT, report(result={"lines": [LINE, LINE], "totals": TOTALS}), "the report was made more than once"),
         (NO_STOCK, report(), "it is completed"),
         (NO_STOCK, report("failed", error={"code": "attempts_used"}), "its error is"),
     ],

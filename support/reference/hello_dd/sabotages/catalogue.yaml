@@ -120,7 +120,7 @@
   kind: switch
   change: "blocking-client: a call to the price service holds up the whole gateway instance"
   must_fail: [HD-241]
-  named_cause: "Readiness probe failed"
+  named_cause: "requests that do not need the price service waited for it"
   origin: published product
   steps: [{switch: blocking-client}]
 - id: HD-S-21
@@ -166,7 +166,7 @@
   kind: switch
   change: "one-in-eight-wrong: one page in eight shows the figures of another product"
   must_fail: [HD-321]
-  named_cause: "more than 10 % of the pages were wrong"
+  named_cause: "the page was wrong, it did not show"
   origin: "document (the status is the only check of the load there)"
   steps: [{switch: one-in-eight-wrong}]
 - id: HD-S-29
@@ -223,7 +223,7 @@
   kind: live
   change: "Deployment api-gateway is renewed all at once (strategy Recreate)"
   must_fail: [HD-363]
-  named_cause: "0 of 2 old instances serve"
+  named_cause: "all old instances are ended before a new one starts"
   origin: own
   steps:
     - patch: {kind: deployment, name: api-gateway, body: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}

@@ -609,7 +609,7 @@
   kind: live
   change: "a watcher watches an address that nobody has"
   must_fail: [RD-101]
-  named_cause: "the watchers name 198.51.100.1 and"
+  named_cause: "the watchers name 127.0.0.9 and"
   origin: "commonest trouble on Kubernetes"
   profile: support/tests/profiles/shop-cache.yaml
   steps:
@@ -617,7 +617,7 @@
     - run:
         in: Pod/redis-sentinel-0
         container: sentinel
-        command: redis-cli -e -p 26379 SENTINEL MONITOR mymaster 198.51.100.1 6379 2   # an address for documents (RFC 5737)
+        command: redis-cli -e -p 26379 SENTINEL MONITOR mymaster 127.0.0.9 6379 2   # in its own pod, where no server listens
 - id: RD-S-02
   kind: live
   change: "four watchers must agree, and there are three"

@@ -63,7 +63,7 @@ func main() {
 	for one := range attacker.Attack(targets, pacer{load}, span(load.Seconds), "") {
 		for _, text := range load.Holds {
 			if one.Error == "" && !strings.Contains(string(one.Body), text) {
-				one.Error = "another answer than asked for"
+				one.Error = "the page was wrong, it did not show " + text
 			}
 		}
 		lines.Encode(attempt(one, began.Add(load.due(one.Seq+1))))
