@@ -111,7 +111,7 @@ def build(program: Program, folders: Folders, steps: Steps, architecture: str = 
     flags = ["-trimpath", "-tags=providerless", "-gcflags=all=-dwarf=false", f"-ldflags=-s -w {program.link_flags}"]
 
     def compile_to(unfinished: Path) -> None:
-        command = [go, "build", *flags, "-o", unfinished, program.package]
+        command = [go, "build", *flags, "-o", str(unfinished), program.package]
         run(command, cwd=program.source, env=_go_env(folders, architecture))
 
     with steps.step(f"building {program.name} from its Go modules", usually_s=program.usually_s):
