@@ -143,7 +143,7 @@ def _tell_unreadable(steps: Steps) -> None:
 
 def _tell(verdict: Verdict, built: Path, steps: Steps) -> None:
     _tell_unreadable(steps)
-    for line in (*verdict.lines(), *conclusion.coverage_lines(verdict)):
+    for line in verdict.lines():
         steps.say(line)
     steps.say(f"report: {built}")
     steps.say(f"catalogue of promises: {built.with_name('catalogue.html')}")
