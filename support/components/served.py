@@ -21,7 +21,7 @@ from support.world import World
 
 # Requests without which nothing is said.
 _SINCE_TAKEN = 3000  # after an instance was taken away, as the catalogues promise: a slower pace takes longer
-_DURING_FAULT = 150  # sales while something lasts: 15 of the 20 seconds of the shortest such fault
+_DURING_FAULT = 150  # while something lasts: 15 seconds, the shortest such fault, at the slowest pace
 _DURING_GROWTH = 1000  # a tenth of a percent of them is one
 _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many were served
 _SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it

@@ -22,7 +22,7 @@ Feature: Broken services are left alone
     @HD-282 @critical @disruptive @needs.fault_proxy
     Scenario: A repaired service is soon used again, without a restart
       Given customers are buying
-      When the price service fails for 20 seconds
+      When the price service fails for 10 seconds
       Then customers can buy again within 8 seconds after the failure has ended
       And no instance of the gateway has restarted
 

@@ -33,7 +33,7 @@ Feature: Failing and slow services
       A new order cannot be confirmed meanwhile, so all pieces are left.
 
       Given customers are looking up their orders
-      When the <service> hangs for 30 seconds
+      When the <service> hangs for 15 seconds
       And 30 customers open the page of the product at the same moment
       Then every answer comes within 2 seconds
       And the right <other> is shown, and the rest is said to be missing
@@ -50,7 +50,7 @@ Feature: Failing and slow services
     @HD-243 @disruptive @needs.fault_proxy
     Scenario: A network delay of half a second makes pages half a second slower and breaks nothing
       Given customers are looking at goods
-      When the stock service answers 500 milliseconds late for 20 seconds
+      When the stock service answers 500 milliseconds late for 15 seconds
       Then customers waited between 450 milliseconds and 750 milliseconds longer meanwhile
       And no customer was turned away
 

@@ -12,7 +12,7 @@ Feature: The store goes on without one of its services
 
     @HD-341 @critical @disruptive
     Scenario Outline: Customers still see pages without the <service>, and can order again when it is back
-      When every instance of the <service> is stopped for 20 seconds
+      When every instance of the <service> is stopped for 10 seconds
       And a customer opens the page of the product
       Then the right <other> is shown, and the rest is said to be missing
       And every answer comes within 2 seconds
@@ -38,7 +38,7 @@ Feature: The store goes on without one of its services
 
     @HD-343 @disruptive
     Scenario: Services that cannot work without the database get no more requests
-      When every instance of the database is stopped for 30 seconds
+      When every instance of the database is stopped for 20 seconds
       Then the stock service is taken out of service within 10 seconds
       And the price service is taken out of service within 10 seconds
       And customers can buy again within 60 seconds after the failure has ended

@@ -103,7 +103,7 @@ def _come(system: HelloDD, probe: ProbeSpec, ledger: str = "") -> Customers:
 DOING: Mapping[str, tuple[Callable[[HelloDD, float], Customers], float]] = {
     "buying": (_buy, 20.0),
     "looking at goods": (_look, 50.0),
-    "looking up their orders": (_look_up, 25.0),
+    "looking up their orders": (_look_up, 50.0),
 }
 
 
