@@ -175,6 +175,12 @@ def restarted_in_vain(world: World) -> list[str]:
     return made.restarts.unexpected(made.system) if made else []
 
 
+def fault_lasts(world: World) -> bool:
+    """Whether something that the scenario has broken for some time has not been mended yet."""
+    made = world.things.find(Injector)
+    return made is not None and any(one.fault.seconds for one in made.open)
+
+
 def after_a_loss(world: World) -> Injector:
     """The scenario's injector. Raises Unknown when nothing was broken: then nothing can have come back either."""
     found = world.things.get(Injector)

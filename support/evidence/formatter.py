@@ -12,7 +12,7 @@ from __future__ import annotations
 import os
 import shutil
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any, TextIO, cast
 
@@ -22,8 +22,9 @@ from behave.formatter.base import Formatter
 
 from support.evidence.console import RedactingStream, redact_statement
 from support.evidence.listener import HoldfastListener, RedactingLogger, report_globally
-from support.evidence.outcome import BROKEN, Outcome, container_outcome, message_of, tell_error, trace_of
+from support.evidence.outcome import BROKEN, Outcome, container_outcome, findings, message_of, tell_error, trace_of
 from support.evidence.places import RUN_DIR_VARIABLE, results_dir
+from support.evidence.redaction import redact
 
 _active: HoldfastFormatter | None = None
 
@@ -35,10 +36,16 @@ def report_run_error(where: str, error: BaseException) -> None:
         _active.report_run_error(where, error)
 
 
-def explain(causes: Iterable[str]) -> None:
-    """Adds to the first lines of the scenario that runs, should it be red, what was found to be wrong around it."""
+def explain(causes: Sequence[str], *, in_fault: bool = False) -> None:
+    """Adds to the first lines of the scenario that runs, should it be red, what was found to be wrong around it.
+
+    It is printed, too: past behave, which keeps to itself what a hook prints.
+    """
     if _active is not None:
         _active.listener.causes.extend(causes)
+        _active.listener.in_fault = in_fault
+    for line in findings(causes, in_fault=in_fault):
+        print(redact(line), file=sys.__stdout__, flush=True)
 
 
 def expect_red(known: Iterable[str]) -> None:

@@ -12,7 +12,7 @@ Feature: The store goes on without one of its services
 
     @HD-341 @critical @disruptive
     Scenario Outline: Customers still see pages without the <service>, and can order again when it is back
-      When every instance of the <service> is stopped for 10 seconds
+      When every instance of the <service> is stopped for 15 seconds
       And a customer opens the page of the product
       Then the right <other> is shown, and the rest is said to be missing
       And every answer comes within 2 seconds

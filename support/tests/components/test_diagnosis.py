@@ -206,6 +206,12 @@ def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
     assert diagnosis.known_causes(system) == diagnosis.known_causes(system)
 
 
+def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
+    red = Outcome(FAILED, "It stayed in service.\nSeen: it calls itself ready\nTimeline: y")
+    lines = explained(red, ["database has 0 of 1 instances"], in_fault=True).message.splitlines()
+    assert lines[1:3] == ["Seen: it calls itself ready", "Meanwhile: database has 0 of 1 instances"]
+
+
 def test_causes_stand_right_below_the_owners_line_of_every_red_result() -> None:
     red = Outcome(FAILED, "A sale is missing.\nLast seen: x\nTimeline: y")
     lines = explained(red, ["scheduler celery-beat has 0 of 1 instances"] * 2).message.splitlines()
