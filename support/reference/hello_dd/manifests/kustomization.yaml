@@ -28,4 +28,4 @@ patches:
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
-        value: 90m
+        value: 60m

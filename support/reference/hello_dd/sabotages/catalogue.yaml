@@ -213,7 +213,7 @@
   kind: live
   change: "ConfigMap hello-dd-settings BREAKER_PAUSE_S=600 for api-gateway"
   must_fail: [HD-282]
-  named_cause: "the repaired service was still not called after 8 s"
+  named_cause: "the repaired price service was still not called after 8 s"
   origin: own
   steps:
     - patch: {kind: configmap, name: hello-dd-settings, body: {data: {BREAKER_PAUSE_S: "600"}}}

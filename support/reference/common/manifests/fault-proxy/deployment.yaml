@@ -46,5 +46,5 @@ spec:
             timeoutSeconds: 1
             failureThreshold: 2
           resources:
-            requests: {cpu: 10m, memory: 24Mi}
+            requests: {cpu: 40m, memory: 24Mi}   # every call passes here: on a busy machine it must not come last
             limits: {memory: 96Mi}

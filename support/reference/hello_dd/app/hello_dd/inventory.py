@@ -16,7 +16,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from hello_dd import defects
-from hello_dd.database import Database
+from hello_dd.database import Batches, Database
 from hello_dd.settings import Guarded
 from hello_dd.shapes import (
     Held,
@@ -46,6 +46,7 @@ class Inventory:
 
     def __init__(self, settings: Settings, database: Database) -> None:
         self._settings, self._database = settings, database
+        self._batches = Batches(database, _found)
 
     async def ready(self) -> str:
         """ "" or the reason why the service cannot work."""
@@ -74,8 +75,7 @@ class Inventory:
     async def one(self, request: Request) -> Response:
         """One product."""
         wanted = product_id(request)
-        async with self._database.transaction() as connection:
-            return answer(await _known(connection, wanted))
+        return answer(_the_one(await self._batches.find(wanted), wanted))
 
     async def several(self, request: Request) -> Response:
         """Those that are known, and the ids of the others."""
@@ -177,7 +177,10 @@ async def _lock(connection: AsyncConnection[DictRow], wanted: str) -> None:
 
 
 async def _known(connection: AsyncConnection[DictRow], wanted: str) -> Product:
-    found = await _found(connection, [wanted])
+    return _the_one(await _found(connection, [wanted]), wanted)
+
+
+def _the_one(found: list[Product], wanted: str) -> Product:
     if not found:
         raise Refusal(404, "product_not_found", "There is no such product.", productId=wanted)
     return found[0]

@@ -8,7 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from hello_dd.database import Database
+from hello_dd.database import Batches, Database
 from hello_dd.settings import Store
 from hello_dd.shapes import NewPrice, Price, Prices, ProductIds
 from hello_dd.web import answer, application, health, product_id, read
@@ -25,13 +25,12 @@ class Pricing:
     """Prices, asked for and set."""
 
     def __init__(self, database: Database) -> None:
-        self._database = database
+        self._database, self._batches = database, Batches(database, _found)
 
     async def one(self, request: Request) -> Response:
         """One product's price."""
         wanted = product_id(request, "price_not_found")
-        async with self._database.transaction() as connection:
-            found = await _found(connection, [wanted])
+        found = await self._batches.find(wanted)
         if not found:
             raise Refusal(404, "price_not_found", "This product has no price.", productId=wanted)
         return answer(found[0])
