@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection
 
 from support.components.installation import Installation
+from support.components.workloads.rollout import Release, look_at
 from support.world import World
 
 # Nobody was there any more, or not yet, or was gone in the middle: as a connection tells it, and as entrances tell it.
@@ -13,8 +14,10 @@ _CUT = re.compile(r"not connected|line was cut|reset|upstream|bad gateway|unavai
 
 
 def why_turned_away(world: World, told: Collection[str]) -> list[str]:
-    """Causes behind these answers; none where the scenario does not speak of a website, or nothing explains them."""
-    system = world.installation
+    """Causes behind these answers; none where the scenario speaks of neither a release nor a website."""
+    system, release = world.installation, world.things.find(Release)
+    if told and release and (gap := look_at(system, release.part).gap):
+        return gap
     if world.subject not in system.profile.web or not any(map(_CUT.search, told)):
         return []
     parts = system.profile.site.workloads

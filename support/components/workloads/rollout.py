@@ -63,6 +63,12 @@ class Rollout:
         conditions = self.body.get("status", {}).get("conditions", [])
         return next((str(one.get("reason", "")) for one in conditions if one["type"] == "Progressing"), "")
 
+    @property
+    def gap(self) -> list[str]:
+        """The setting by which nobody serves for a while in every release, if it is set so."""
+        at_once = self.body["spec"].get("strategy", {}).get("type") == "Recreate"
+        return ["all old instances are ended before a new one starts (strategy Recreate)"] if at_once else []
+
     def __str__(self) -> str:
         return f"{self.reason}; {', '.join(map(str, self.pods))}"
 
@@ -220,9 +226,7 @@ def _not_serving(story: Release, seen: Rollout) -> list[str]:
     if len(well) >= wanted:
         return []
     gone = ", ".join(pod.name for pod in story.old if pod not in well)
-    at_once = seen.body["spec"].get("strategy", {}).get("type") == "Recreate"
-    why = ["all old instances are ended before a new one starts (strategy Recreate)"] if at_once else []
-    return [*why, f"{len(well)} of {wanted} old instances serve ({gone} do not)"]
+    return [*seen.gap, f"{len(well)} of {wanted} old instances serve ({gone} do not)"]
 
 
 def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[str]:

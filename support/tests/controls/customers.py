@@ -30,10 +30,10 @@ Kind = TypeVar("Kind", bound=Incident)
 SETTINGS = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
 
 
-def attempts(probe: str, away: float = 0.0, since: float = FAULT, **bad: Any) -> list[Attempt]:
+def attempts(probe: str, away: float = 0.0, since: float = FAULT, lasts: float = _LASTS_S, **bad: Any) -> list[Attempt]:
     """One attempt after the other; from `since` on they fail for `away` seconds, `bad` tells how."""
     failed = {"outcome": "fail", "status": 503, "error": REASON, **bad}
-    starts = [(seq, seq / RATE) for seq in range(int(_LASTS_S * RATE))]
+    starts = [(seq, seq / RATE) for seq in range(int(lasts * RATE))]
     good = [Attempt(probe, seq, at, at, at + 0.05, "ok", "", 200, "db-1", "5") for seq, at in starts]
     return [replace(one, **failed) if since <= one.start < since + away else one for one in good]
 

@@ -32,7 +32,7 @@ def interrupted() -> Control:
 
 def looks(away: float = 0.0) -> Any:
     """Customers who look at goods; nobody was answered for so long."""
-    return customers(attempts(LOOKS, away))
+    return customers(attempts(LOOKS, away, lasts=400.0))  # seconds: more than 3000 of them after the fault
 
 
 # ---------------------------------------------------------------- sales that are found again

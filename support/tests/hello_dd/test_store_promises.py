@@ -298,6 +298,9 @@ class Store:
         self.sql = fake(ask=lambda *_, **__: [self.row])
         self.row: dict[str, Any] = {}
 
+    def pace(self, usual: float) -> float:
+        return usual
+
     def take_in(self, pieces: int, price: Decimal) -> Product:
         return Product("acc-1", pieces, price)
 

@@ -240,6 +240,13 @@ NOTHING: Any = None
 CUT = ["no answer: the line was cut"]
 
 
+def test_a_release_that_ends_all_instances_at_once_is_the_cause(world: World, home: Home) -> None:
+    home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"type": "Recreate"}
+    assert "Recreate" not in why_turned_away(world, CUT)[0]
+    world.things.put(rollout.Release(world.installation, NOTHING, 0.0, [], 2, "", "server"))
+    assert why_turned_away(world, CUT) == ["all old instances are ended before a new one starts (strategy Recreate)"]
+
+
 def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Home) -> None:
     assert why_turned_away(world, ["no answer: time is over"]) == []
     assert "cut off while an instance ended" in why_turned_away(world, CUT)[0]

@@ -22,6 +22,7 @@ from support.observers.ledger import compare
 from support.observers.observer import HttpAnswer
 from support.observers.plan import ProbePlan
 from support.profiles.model import Profile
+from support.settings import settings_from
 from support.tests.controls.control import fake
 
 RUN_S, RATE = 2.0, 100.0  # seconds and attempts a second: enough for a loss of one in fifty
@@ -102,7 +103,9 @@ def system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[AnySyste
     write = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}"}
     site = {"url": f"http://127.0.0.1:{server.server_address[1]}", "contains": "Notes", "write": write}
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"notes": site}})
-    suite = fake(cluster=None, profile=profile, run="r7", observer=lambda: Observer(tmp_path))
+    suite = fake(
+        cluster=None, profile=profile, run="r7", settings=settings_from({}), observer=lambda: Observer(tmp_path)
+    )
     world: Any = fake(suite=suite, subject="notes", register=lambda *_: None)
     monkeypatch.setattr(visitors, "DOING", {name: (begin, RATE) for name, (begin, _) in visitors.DOING.items()})
     yield AnySystem(world)
