@@ -22,7 +22,6 @@ pytestmark = pytest.mark.acceptance
 
 # One order for CI, so that two runs can be compared; everybody else gets another one each time.
 SEED = "2026"
-SLOW_MACHINE = {"HOLDFAST_PATIENCE": "2"}  # some machines of CI carry only half of the usual customers
 # One of each kind that takes a minute only: a switch inside the application, and a setting of the database.
 QUICK_PROOFS = ("JS-S-08", "JS-S-74")
 SHOP = {"name": "epic", "value": "jewelry-shop"}  # results of other systems say that these are not delivered
@@ -43,7 +42,7 @@ CHOSEN = ("--tags", f"{FAULTS} or not (@disruptive or @destructive)")
 
 @pytest.mark.parametrize("selection", [CHOSEN, pytest.param((), marks=pytest.mark.whole)], ids=["chosen", "whole"])
 def test_every_promise_is_kept_and_the_report_says_so(run: Run, selection: Sequence[str]) -> None:
-    whole = run(HOLDFAST, "test", "--seed", SEED, *selection, env=SLOW_MACHINE)
+    whole = run(HOLDFAST, "test", "--seed", SEED, *selection)
     results = sorted(max((places.reports_dir() / "runs").glob("*/results")).glob("*-result.json"))
     found = [one for one in map(json.loads, map(Path.read_text, results)) if SHOP in one["labels"]]
     red = [one for one in found if one["status"] not in ("passed", "skipped")]
