@@ -56,7 +56,7 @@ def somebody_simulates_failure(context: BehaveContext, staff: bool) -> None:
 @then("it says that every service works")
 def every_service_works(context: BehaveContext) -> None:
     """Each service behind the gateway is named."""
-    expect(context.world.things.get(health.HealthCheck), health.names_as_broken([]), "A service is said not to work")
+    expect(context.world.things.get(health.HealthCheck), health.names_as_broken([]), "Not every service is healthy")
 
 
 @then("it says that only the {service:Part} does not work")

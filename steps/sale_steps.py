@@ -24,7 +24,7 @@ def mistaken_sales_are_tried(context: BehaveContext, seller: Callable[[World, An
 def sale_costs(context: BehaveContext, total: Decimal) -> None:
     """Every sum is right to the cent wherever it is told or stored."""
     sale = context.world.things.latest(sales.PricedSale)
-    expect(sale, sales.costs(total), "The sums of a sale are not right to the cent")
+    expect(sale, sales.costs(total), "A sale was not confirmed, or not with the right sums")
 
 
 @then("{number:Count} {goods:Stock} are left")

@@ -68,6 +68,8 @@ def _down(options: argparse.Namespace) -> int:
 
 
 def _status(_: argparse.Namespace) -> int:
+    from support.cluster import ApiError
+    from support.faults import intents
     from support.platforms import choice, delivery, systems
 
     where = choice.settle(print)
@@ -80,6 +82,9 @@ def _status(_: argparse.Namespace) -> int:
         for name, namespace in systems.delivered(cluster).items():
             asleep = delivery.is_asleep(cluster, namespace)
             print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}")
+    with contextlib.suppress(ApiError):  # who may not read them has not broken anything either
+        for fault in intents.read_all(where.connect()) if status.running else ():
+            print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
     return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
 
 

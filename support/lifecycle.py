@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from support.cleaning import raise_first
 from support.cluster import ApiError, Cluster, NotFound
 from support.components.configuration.drift import arrangement
-from support.components.diagnosis import known_causes
+from support.components.diagnosis import known_causes, logged_errors
 from support.components.fault_injection import fault_lasts, restarted_in_vain
 from support.equipment import install_observer, open_fault_desk, source_of_pods
 from support.errors import ExitCode, Refusal
@@ -247,13 +247,17 @@ def _collect(world: World) -> None:
 def _explain(world: World) -> None:
     """The cause that a person would otherwise search for, if a look at the platform finds one."""
     try:
-        restarts = restarted_in_vain(world)
-        causes = [*restarts, *known_causes(world.installation)]
+        causes, found = restarted_in_vain(world), known_causes(world.installation)
+        if fault_lasts(world):  # what was found may be the run's own doing
+            meanwhile = found
+        else:
+            causes += found
+            meanwhile = [] if causes else logged_errors(world.installation)
     except Exception as error:  # a diagnosis must never hide what went wrong before it
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return
-    explain(causes, in_fault=fault_lasts(world) and not restarts)
+    explain(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",
-        "\n".join(causes) or "No cause was found in parts, addresses, growth, takeover, fences.",
+        "\n".join([*causes, *meanwhile]) or "No cause was found in parts, addresses, growth, takeover, fences.",
     )

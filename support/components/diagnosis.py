@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+import contextlib
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from itertools import product
 
 from support.cluster import ApiError, Json
 from support.cluster.selectors import selects
@@ -13,6 +16,7 @@ from support.components.installation import Installation
 from support.components.postgres.cluster import Postgres, agrees_on_one_leader
 from support.components.services import unheard
 from support.components.workloads.workloads import Pod, all_pods, are_complete
+from support.evidence.redaction import redact
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.install import NotInstalled
 from support.observers.observer import ObserverError
@@ -24,6 +28,12 @@ _FIGURES_S = 60.0  # seconds until the use of new instances is promised to be kn
 _LOOK_S = 10.0  # seconds for one look at all database members
 _HISTORY = 3  # changes of leadership that are shown: the present leader's and the two before
 _LINES = 10  # a cause that stands further down is one that a person still searches for
+_LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s
+_QUOTED = 200  # characters of an error: the logs themselves are attached
+# As PostgreSQL tells an error, or an exception does; it ends with its line, also where that stands inside of JSON.
+_ERROR = re.compile(
+    r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +72,18 @@ def known_causes(system: Installation) -> list[str]:
         except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
             continue
     return found
+
+
+def logged_errors(system: Installation) -> list[str]:
+    """The last error that each part has logged a moment ago, without secrets."""
+    found = {}
+    for name, entry in system.profile.entries.items():
+        with contextlib.suppress(ApiError):
+            for pod in system.parts.ready_pods(name):
+                log = system.cluster.logs(system.namespace, pod.name, entry.container, since_s=_LATELY_S, tail=_TAIL)
+                if errors := _ERROR.findall(redact(log)):
+                    found[name] = f"the {name} has logged {errors[-1][:_QUOTED]}"
+    return list(found.values())
 
 
 def tells_how_it_is() -> ComplaintMatcher[Finding]:
@@ -170,7 +192,7 @@ def _failover(system: Installation) -> Look:
 
 
 def _fences(system: Installation) -> Look:
-    """Whether a network policy selects every instance, where there are any: a system may do without them."""
+    """Whom network policies shut off, and whom they leave open where the profile says who may reach whom."""
     policies = system.cluster.list("networkpolicies", system.namespace)
     pods = all_pods(system)
     open_ones = [
@@ -179,11 +201,26 @@ def _fences(system: Installation) -> Look:
         if not any(selects(policy["spec"].get("podSelector", {}), pod.labels) for policy in policies)
     ]
     names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
-    causes = [f"no network policy selects {name}" for name in open_ones if policies]
+    agreed = any(entry.reaches is not None for entry in system.profile.entries.values())
+    causes = list(dict.fromkeys(_shut_off(system, policies)))
+    causes += [f"no network policy selects {name}" for name in open_ones if policies and agreed]
     return [
         f"{len(policies)} network policies: {names or 'none'}",
         f"{len(pods) - len(open_ones)} of {len(pods)} instances are selected by one",
     ], causes
+
+
+def _shut_off(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
+    """Parts with an address that nobody may call, and programs that may call nobody."""
+    for name, entry in system.profile.entries.items():
+        ways = {"Ingress": f"nobody may reach the {name}"} if entry.services else {}
+        if name in system.profile.workloads and entry.reaches != []:
+            ways["Egress"] = f"the {name} may reach nobody"
+        for pod, (way, told) in product(system.parts.pods(name), ways.items()):
+            own = [one for one in policies if selects(one["spec"].get("podSelector", {}), pod.labels)]
+            ruling = [one for one in own if way in one["spec"].get("policyTypes", ())]
+            if ruling and not any(one["spec"].get(way.lower()) for one in ruling):
+                yield f"{told}: network policy {', '.join(one['metadata']['name'] for one in ruling)}"
 
 
 _LOOKS: Mapping[str, Callable[[Installation], Look]] = {

@@ -207,7 +207,8 @@ def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario])
         yield from (f"{word}: instances of {one.name}" for word, one in there.items())
     if any(tags & _OF_MACHINES for _, tags in chosen):
         machines = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
-        yield f"machines, with everything that runs there: {', '.join(machines) or 'those on which they will run'}"
+        which = ", ".join(machines) or "those on which they will run"
+        yield f"machines, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
 
 
 def _refusals(cluster: Cluster, profile: Profile, chosen: Sequence[Scenario]) -> list[Refusal]:

@@ -36,15 +36,15 @@ def report_run_error(where: str, error: BaseException) -> None:
         _active.report_run_error(where, error)
 
 
-def explain(causes: Sequence[str], *, in_fault: bool = False) -> None:
+def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
     """Adds to the first lines of the scenario that runs, should it be red, what was found to be wrong around it.
 
     It is printed, too: past behave, which keeps to itself what a hook prints.
     """
     if _active is not None:
         _active.listener.causes.extend(causes)
-        _active.listener.in_fault = in_fault
-    for line in findings(causes, in_fault=in_fault):
+        _active.listener.meanwhile.extend(meanwhile)
+    for line in findings(causes, meanwhile):
         print(redact(line), file=sys.__stdout__, flush=True)
 
 

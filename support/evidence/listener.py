@@ -93,7 +93,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self.red = 0  # results written so far that are neither passed nor skipped
         self._chosen_before = True
         self.causes: list[str] = []  # found by looking at the platform after the scenario that runs has failed
-        self.in_fault = False  # whether a fault of the run still lasted then
+        self.meanwhile: list[str] = []  # found then, too, and perhaps no cause
         self.known: list[str] = []  # defects of which the owner knows, of the promises of the scenario that runs
         self._shown: list[str] = []  # HTML for the description of the scenario that runs
         self._scenario: Any = None  # that runs
@@ -123,6 +123,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self.clean_ups.take()
         self._shown.clear()
         self.causes.clear()
+        self.meanwhile.clear()
         self.known.clear()
         self._scenario, self._circumstances = scenario, ""
         # Left out before it began, without a reason: by tags, by name, or by a line number on the command line.
@@ -159,7 +160,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
 
     def close_scenario(self, scenario: Any, outcome: Outcome) -> None:
         """Writes the result with an outcome that is known already."""
-        outcome = explained(outcome, self.causes, self.known, in_fault=self.in_fault)
+        outcome = explained(outcome, self.causes, self.known, self.meanwhile)
         if self._chosen_before:
             self.flush_steps()
             result = self.logger.get_test(self.current_scenario_uuid)

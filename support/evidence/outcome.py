@@ -169,26 +169,28 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
     return Outcome(BROKEN, f"{NOT_JUDGED}\nbehave ended the scenario as {name}.")
 
 
-def explained(outcome: Outcome, causes: Iterable[str], known: Sequence[str] = (), *, in_fault: bool = False) -> Outcome:
+def explained(
+    outcome: Outcome, causes: Iterable[str], known: Sequence[str] = (), meanwhile: Iterable[str] = ()
+) -> Outcome:
     """A red outcome with what a look at the platform found to be wrong: below the owner's line, above all details.
 
     `known`: what the owner has said of it beforehand. It is as red with it as without.
-    `in_fault`: what was found may be the run's own doing, so what the check itself has seen comes first.
+    `meanwhile`: what may have nothing to do with it, so what the check itself has seen comes first.
     """
-    said = outcome.message.splitlines()[:2]
-    shown = [cause for cause in dict.fromkeys(causes) if not any(cause in line for line in said)]
-    if outcome.status not in (FAILED, BROKEN) or not (shown or known):
-        return outcome
     first, *rest = outcome.message.splitlines() or [""]
-    above = 1 if in_fault else 0  # lines of the check's own
-    rest[above:above] = findings(shown, in_fault=in_fault)
-    lines = [first, *(f"Known:     {defect}" for defect in known), *rest]
+    said = f"{first} {''.join(rest[:1])}"
+    above = findings([one for one in causes if one not in said], [])
+    below = findings([], [one for one in meanwhile if one not in said])
+    if outcome.status not in (FAILED, BROKEN) or not (above or below or known):
+        return outcome
+    lines = [first, *(f"Known:     {defect}" for defect in known), *above, *rest[:1], *below, *rest[1:]]
     return Outcome(outcome.status, "\n".join(lines), outcome.trace, outcome.error)
 
 
-def findings(causes: Iterable[str], *, in_fault: bool) -> list[str]:
-    """The first of them as lines of a message. What is found while a fault of the run lasts is not called a cause."""
-    return [f"{'Meanwhile:' if in_fault else 'Cause:    '} {cause}" for cause in dict.fromkeys(causes)][:_CAUSES]
+def findings(causes: Iterable[str], meanwhile: Iterable[str]) -> list[str]:
+    """The first of them as lines of a message."""
+    lines = [*(f"Cause:     {one}" for one in causes), *(f"Meanwhile: {one}" for one in meanwhile)]
+    return list(dict.fromkeys(lines))[:_CAUSES]
 
 
 def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome | None:

@@ -117,7 +117,12 @@ class _Crew:
         self._failed = self._begun_once = False
         self._numbers = 0
         self._width = 1 if not order.beside else min(self._jobs, len(order.beside))
-        _say(f"{order}; {self._width} workers.\n" if self._width > 1 else f"{order}; one worker.\n")
+        beside, alone = (list(filter(self._is_promised, units)) for units in (order.beside, order.alone))
+        told = Order(order.seed, beside, alone)
+        _say(f"{told}; {self._width} workers.\n" if self._width > 1 else f"{told}; one worker.\n")
+
+    def _is_promised(self, unit: Unit) -> bool:
+        return not subject_of(self._runner.features[unit.feature]).missing
 
     def run(self) -> bool:
         """Works until nothing is left; whether anything has failed."""
@@ -168,8 +173,10 @@ class _Crew:
             self._begun_once = True
         elif word == "done":
             _, state, text = told
+            assert worker.unit is not None
+            promised = self._is_promised(worker.unit)  # of the others it was said once that they are skipped
             self._done(worker, state)
-            _say(text)
+            _say(text if promised else "")
         else:
             worker.ended = True
             self._failed |= told[0]

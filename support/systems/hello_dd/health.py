@@ -42,16 +42,19 @@ def names_as_broken(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:
     def complaints(check: HealthCheck) -> list[str]:
         return [text for answer in check.answers for text in _wrong(answer, services)]
 
-    return without_complaints(f"broken: {', '.join(services) or 'nothing'}", complaints)
+    but = f" but the {' and the '.join(services)}" if services else ""
+    return without_complaints(f"every service healthy{but}", complaints)
 
 
 def _wrong(answer: Answer, broken: Collection[str]) -> list[str]:
     told = answer.told("services" if answer.status == 200 else "error.details.services")
-    if not isinstance(told, dict) or answer.status != (503 if broken else 200):
-        return [f"the health check was answered {answer.status or 'not at all'}: {cause_of(answer)}"]
+    status = [f"the health check was answered {answer.status or 'not at all'}: {cause_of(answer)}"]
+    if not isinstance(told, dict):
+        return status
     states = {service: told.get(name, {}).get("status") for service, name in api.BEHIND.items()}
-    return [
+    named = [
         f"the {service} is called {state or 'nothing at all'}"
         for service, state in states.items()
         if not state or (state == "healthy") == (service in broken)
     ]
+    return named if answer.status == (503 if broken else 200) else [*named, *status]

@@ -145,6 +145,34 @@ def test_the_cause_is_named_first(area: str, changes: dict[str, Any], cause: str
     assert cause in "\n".join(diagnosis.known_causes(shop(**changes)))
 
 
+@pytest.mark.parametrize(
+    ("way", "told"), [("Ingress", "nobody may reach the front"), ("Egress", "the front may reach nobody")]
+)
+def test_a_policy_that_shuts_a_part_off_is_named(way: str, told: str) -> None:
+    deny = {"metadata": {"name": "deny"}, "spec": {"podSelector": {}, "policyTypes": [way]}}
+    allow = {"metadata": {"name": "allow"}, "spec": {"podSelector": {}, "policyTypes": [way], way.lower(): [{}]}}
+    assert diagnosis.diagnose(shop(policies=[deny]), "fences").causes == [f"{told}: network policy deny"]
+    assert diagnosis.diagnose(shop(policies=[deny, allow]), "fences").causes == []
+
+
+@pytest.mark.parametrize(
+    ("log", "error"),
+    [
+        ("12:00 [7] ERROR:  permission denied\n12:00 [7] STATEMENT:  INSERT", "ERROR:  permission denied"),
+        (
+            r'{"exc_info": "Traceback:\n  x\npsycopg.errors.DiskFull: no room", "a": 1}',
+            "psycopg.errors.DiskFull: no room",
+        ),
+        ("KeyError: 'a'\nValueError: no price\nGET / 200", "ValueError: no price"),
+        ('{"level": "INFO", "msg": "GET / 200"}', ""),
+    ],
+)
+def test_the_last_error_in_a_log_is_quoted(log: str, error: str) -> None:
+    system = shop()
+    cast(Any, system.cluster).logs = lambda *_, **__: log
+    assert diagnosis.logged_errors(system) == ([f"the front has logged {error}"] if error else [])
+
+
 def test_a_system_may_do_without_network_policies() -> None:
     assert diagnosis.diagnose(shop(policies=[]), "fences").causes == []
 
@@ -208,7 +236,7 @@ def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
 
 def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
     red = Outcome(FAILED, "It stayed in service.\nSeen: it calls itself ready\nTimeline: y")
-    lines = explained(red, ["database has 0 of 1 instances"], in_fault=True).message.splitlines()
+    lines = explained(red, [], meanwhile=["database has 0 of 1 instances"]).message.splitlines()
     assert lines[1:3] == ["Seen: it calls itself ready", "Meanwhile: database has 0 of 1 instances"]
 
 

@@ -148,10 +148,12 @@ def test_the_status_says_who_is_there_and_who_sleeps(
     where.platform.status.return_value = PlatformStatus("embedded", running=True, summary="ready")
     sleeping = {"metadata": {"annotations": {delivery.AWAKE_SIZE: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
+    monkeypatch.setattr("support.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
     monkeypatch.setattr(choice, "settle", lambda _: where)
     monkeypatch.setattr(systems, "delivered", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"})
     assert cli.main(["status"]) == ExitCode.OK
-    shop, patroni = capsys.readouterr().out.splitlines()[1:]
+    shop, patroni, fault = capsys.readouterr().out.splitlines()[1:]
+    assert "broken on purpose by run r1: db-0" in fault
     assert "jewelry-shop  awake" in shop
     assert "patroni  asleep" in patroni
 
