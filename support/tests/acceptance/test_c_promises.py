@@ -74,7 +74,7 @@ def _open_intents(*kinds: str) -> list[str]:
 def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise: str) -> None:
     """SIGKILL while a member is frozen, or its machine without power: within 30 s after its deadline all is back."""
     # A fault is refused while the system recovers from the one before.
-    assert within(120, lambda: run(BEHAVE, "--tags", "@smoke and (@JS-101 or @JS-501 or @JS-601)").code == 0)
+    assert _becomes_whole(run)
     log = (tmp_path / "run").open("w+")
     words = [BEHAVE, "--tags", f"@{promise}"]
     run_of_fault = subprocess.Popen(words, cwd=project_dir(), stdout=log, stderr=log, start_new_session=True)
@@ -89,6 +89,13 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
     assert all(node.powered for node in EmbeddedPlatform().status().nodes)
     # The janitor ends its probes when it mends; one on a machine that was away is told when it is back.
     assert within(30, lambda: not _probing()), f"still making requests: {_probing()}"
+    # Nobody else waits for it: the former leader may have to be restarted before it copies the new one.
+    assert _becomes_whole(run)
+
+
+def _becomes_whole(run: Run) -> bool:
+    """Whether every part is there, and each store has its leader and its copies, in the promised time."""
+    return within(120, lambda: run(BEHAVE, "--tags", "@smoke and (@JS-101 or @JS-501 or @JS-601)").code == 0)
 
 
 def test_what_killed_runs_left_behind_is_removed_by_the_next_run(run: Run) -> None:
