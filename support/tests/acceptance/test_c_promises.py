@@ -89,8 +89,6 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
     assert all(node.powered for node in EmbeddedPlatform().status().nodes)
     # The janitor ends its probes when it mends; one on a machine that was away is told when it is back.
     assert within(30, lambda: not _probing()), f"still making requests: {_probing()}"
-    # Nobody else waits for it: the former leader may have to be restarted before it copies the new one.
-    assert _becomes_whole(run)
 
 
 def _becomes_whole(run: Run) -> bool:
@@ -106,6 +104,8 @@ def test_what_killed_runs_left_behind_is_removed_by_the_next_run(run: Run) -> No
     assert ask_database(run, left) != "0:0", "the runs of the tests before this one have left something"
     assert run(BEHAVE, "--tags", "@JS-205").code == 0
     assert ask_database(run, left) == "0:0"
+    # Nobody else waits for it: the former leader may have to be restarted before it copies the new one.
+    assert _becomes_whole(run)
 
 
 def _probing() -> dict[str, int]:
