@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
+from hamcrest import anything
+
 from support.clients.sql import QuestionFailed, Row
 from support.components.comparison import Compared
 from support.components.incident import Incident
@@ -62,9 +64,15 @@ def read_at(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRo
 
 def read_stored(incident: Incident) -> ReadBack:
     """The ledger on every member, and as the system itself lists it; and whether the stored data is sound."""
-    read, listed = read_everywhere(incident), incident.traffic.listed()
+    read, listed = read_everywhere(incident), _listed(incident.traffic)
     own = [] if listed is None else read_at(incident, "the customers' own list", lambda: listed).verdicts
     return ReadBack([*read.verdicts, *own], incident.system.damage())
+
+
+def _listed(traffic: Traffic) -> Iterable[StoredRow] | None:
+    """The first list that can be read: an application is back in service a moment after its database."""
+    reason = "The system does not list what it has confirmed"
+    return eventually(lambda _: traffic.listed(), anything(), _WHOLE_S, reason, retrying=(Unknown,))
 
 
 def read_everywhere(incident: Incident) -> ReadBack:

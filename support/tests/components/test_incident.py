@@ -10,6 +10,7 @@ import pytest
 
 from support.components import served
 from support.components.incident import Incident
+from support.components.postgres import ledger
 from support.components.postgres.failover import Failover, SecondFailure, judge_second
 from support.components.redis.failover import MasterFailover
 from support.components.traffic import DIRECT, Traffic
@@ -91,6 +92,12 @@ def test_a_master_that_stays_away_is_explained_by_its_redis() -> None:
     judged = lost.judge(30)
     assert judged.verdict.kind == "broken"
     assert judged.causes[0] == "redis-0 has 0 online followers instead of 2"
+
+
+def test_the_list_of_sales_is_read_when_the_application_is_back() -> None:
+    traffic = MagicMock()
+    traffic.listed.side_effect = [Unknown("no application instance answers"), []]
+    assert ledger._listed(traffic) == []
 
 
 def test_what_nobody_broke_cannot_be_judged() -> None:
