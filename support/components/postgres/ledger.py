@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
-from hamcrest import anything
-
 from support.clients.sql import QuestionFailed, Row
 from support.components.comparison import Compared
 from support.components.incident import Incident
@@ -72,7 +70,8 @@ def read_stored(incident: Incident) -> ReadBack:
 def _listed(traffic: Traffic) -> Iterable[StoredRow] | None:
     """The first list that can be read: an application is back in service a moment after its database."""
     reason = "The system does not list what it has confirmed"
-    return eventually(lambda _: traffic.listed(), anything(), _WHOLE_S, reason, retrying=(Unknown,))
+    whatever: ComplaintMatcher[Iterable[StoredRow] | None] = without_complaints("a list", lambda _: [])
+    return eventually(lambda _: traffic.listed(), whatever, _WHOLE_S, reason, retrying=(Unknown,))
 
 
 def read_everywhere(incident: Incident) -> ReadBack:
