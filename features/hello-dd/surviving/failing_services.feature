@@ -70,6 +70,14 @@ Feature: Failing and slow services
         | is cut off              |
 
     @HD-261 @disruptive @needs.fault_proxy
+    Scenario: Nobody notices a service that fails and works by turns
+      Engineers call this flapping. No two calls in a row fail, so the gateway must not give the service up.
+
+      When the price service fails every second call for 20 seconds
+      And 20 customers open the page of the product one after the other
+      Then the right stock and price are shown
+
+    @HD-261 @disruptive @needs.fault_proxy
     Scenario: A service that fails all the time is called only twice for one page
       When the price service cannot be reached for 20 seconds
       And a customer opens the page of the product

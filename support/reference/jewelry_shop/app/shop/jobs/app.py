@@ -4,6 +4,7 @@ import os
 from typing import Any
 from urllib.parse import quote
 
+from billiard.util import get_logger
 from celery import Celery
 from celery.signals import setup_logging, worker_init, worker_shutting_down
 from redis.backoff import NoBackoff
@@ -86,6 +87,7 @@ app.steps["worker"].add(tick.WorkerTick)
 @setup_logging.connect
 def _logging(**_kwargs: Any) -> None:
     configure_logging()
+    get_logger().propagate = True  # else the pool tells of a lost process in plain text, past our handler
     log_start()
 
 
