@@ -85,7 +85,7 @@ class ClusterView:
     replication: Sequence[Row]  # the leader's list of its followers
     settings: Mapping[str, Any] = field(default_factory=dict)
     leader_label: str = "master"
-    careless: Sequence[str] = ()  # settings by which a sale is confirmed before a second member has it
+    careless: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
     behind: Sequence[str] = ()  # every address behind the Service for writes
 
     @property
@@ -178,7 +178,7 @@ class Postgres(Workload):
         return list(settled.complaints(self.view(deadline))) if self.entry.failover else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """See Led. A copy is synchronous, and no sale is confirmed before that one has it."""
+        """See Led. A copy is synchronous, and no write is confirmed before that one has it."""
         view = self.view(deadline)
         gaps = [*_following(view, self.entry.least - 1), *_synchrony(view), *view.careless]
         return Leadership(str(view), _leadership(view), len(view.members) - 1, gaps)
@@ -278,9 +278,9 @@ class Postgres(Workload):
         try:
             rows = self.sql.ask(address, _CARELESS, within=_ASK_S) if address else []
         except QuestionFailed as error:
-            return [f"how sales are confirmed cannot be read ({error.error})"]
+            return [f"how writes are confirmed cannot be read ({error.error})"]
         return [
-            f"a sale is confirmed before a second member has it on disk: {row['name']} is {row['value']} "
+            f"a write is confirmed before a second member has it on disk: {row['name']} is {row['value']} "
             f"for {row['whose']}"
             for row in rows
         ]
@@ -289,7 +289,7 @@ class Postgres(Workload):
 def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
     """Matches when every source names the same leader, `followers` others follow it, and one of them synchronously.
 
-    A synchronous follower that no sale waits for is none.
+    A synchronous follower that no write waits for is none.
     """
 
     def complaints(view: ClusterView) -> list[str]:

@@ -56,10 +56,15 @@ class MasterFailover(Incident):
         return self.strike(self.system.cache.frozen(pods, seconds), self.system.cache.takeover(), pods)
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """What is wrong with the Redis now."""
-        del seen, limit
+        """The settings, and what is wrong with the Redis now."""
+        del seen
         redis = self.system.cache
-        return redis.whole().complaints(redis.view())
+        return [*self.blame(limit), *redis.whole().complaints(redis.view())]
+
+    def blame(self, limit: float) -> list[str]:
+        """The settings that make a takeover slower than promised, if there are such."""
+        cause = self.bar.cause(limit)
+        return [cause] if cause else []
 
     def figures(self, limit: float) -> Sequence[Figure]:
         """Who is the master now."""
@@ -106,7 +111,8 @@ def demand_promotion(world: World, limit: float) -> None:
         names = {watcher.master for watcher in seen if not watcher.error}
         if len(names) == 1 and names != {incident.name}:
             return []
-        return [*blind_watchers(seen), *alone(seen), f"the watchers name {' and '.join(sorted(names)) or 'nobody'}"]
+        named = f"the watchers name {' and '.join(sorted(names)) or 'nobody'}"
+        return [*blind_watchers(seen), *alone(seen), *incident.blame(limit), named]
 
     def look(_: Deadline) -> Watchers:
         return Watchers(world.installation.cache.watchers())  # not the servers: a silent one would hold up the look

@@ -20,6 +20,9 @@ EVICT_AFTER_S = 30
 # Millicores that the parts beside the control plane ask for: with an even share for each machine this one was full when
 # another was lost, and an instance that had to come to it found no room.
 _CONTROL_PLANE_M = 220
+# Times that each processor is offered. Systems that are awake together ask for their shares while one at most is busy:
+# offered once, two systems left no room for the observer on two cores.
+_OVERCOMMIT = 2
 # Where the API server finds its audit policy, and the folder of its log: on the machine's disk that holds all logs.
 _AUDIT_POLICY = "/opt/holdfast/audit.yaml"
 _AUDIT_FOLDER = "/var/log/kubernetes"
@@ -92,10 +95,10 @@ def init_settings(node: Node, token: str) -> str:
 
 
 def _reserved(nodes: int, own: int = 0) -> dict[str, str]:
-    """What a machine does not offer, so that all together offer what the host really has; `own` in millicores."""
+    """What a machine does not offer, so that all together offer the memory of the host; `own` in millicores."""
     cores = (os.cpu_count() or 1) * 1000  # a core has 1000 millicores
     memory = int(machine.memory_gib() * 1024)
-    share = (cores - _CONTROL_PLANE_M) // nodes + own
+    share = min(cores, (cores * _OVERCOMMIT - _CONTROL_PLANE_M) // nodes + own)
     return {"cpu": f"{cores - share}m", "memory": f"{memory - memory // nodes}Mi"}
 
 
@@ -105,7 +108,7 @@ def kubelet_patch(nodes: int) -> Document:
 
 
 def kubelet_settings(nodes: int = 1) -> Document:
-    """Configuration of every kubelet; each machine offers its share of what the host really has."""
+    """Configuration of every kubelet; each machine offers its share of the host."""
     reserved = _reserved(nodes)
     return {
         "apiVersion": "kubelet.config.k8s.io/v1beta1",

@@ -491,7 +491,7 @@
   kind: live
   change: "database cluster configuration synchronous_commit=local"
   must_fail: [JS-501]
-  named_cause: "a sale is confirmed before a second member has it on disk: synchronous_commit is local"
+  named_cause: "a write is confirmed before a second member has it on disk: synchronous_commit is local"
   origin: own
   steps: [{database_config: {postgresql: {parameters: {synchronous_commit: local}}}}]
 # The database refuses what it has no space for, and the shop takes that for a warning.
