@@ -34,10 +34,9 @@ def test_plain_behave_is_green(run: Run) -> None:
     assert re.search(r"[1-9]\d* scenarios? passed, 0 failed", smoke.text), smoke.text
 
 
-# Everything that breaks nothing, and the loss of each store's leader with its data looked for everywhere. What else a
-# shop must live through takes half an hour more and a machine with processors to spare: `pytest -m whole` takes all.
-FAULTS = "@critical and (@JS-504 or @JS-602)"
-CHOSEN = ("--tags", f"{FAULTS} or not (@disruptive or @destructive)")
+# Everything that breaks nothing, and the loss of the cache's leader. The database loses its leader in test_c_rights.py
+# and test_c_first_report.py, and the minute of JS-102 is watched in test_d_away.py. `pytest -m whole` takes all.
+CHOSEN = ("--tags", "@JS-602 or not (@disruptive or @destructive or @JS-102)")
 
 
 @pytest.mark.parametrize("selection", [CHOSEN, pytest.param((), marks=pytest.mark.whole)], ids=["chosen", "whole"])

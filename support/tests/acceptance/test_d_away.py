@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from support.platforms.embedded.platform import EmbeddedPlatform
+from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, ask_database, within
 
 pytestmark = pytest.mark.acceptance
@@ -20,7 +21,7 @@ _WRITTEN = "insert into probe.ledger (ledger_id, client, seq, payload, checksum)
 _READ = "select count(*) from probe.ledger where ledger_id = 'power'"
 
 
-def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run) -> None:
+def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run, tmp_path: Path) -> None:
     ask_database(run, _WRITTEN)
     for process in Path("/proc").glob("[0-9]*"):
         try:
@@ -35,7 +36,10 @@ def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run) -> 
     up = run(HOLDFAST, "up")
     assert up.code == 0, up.text
     assert ask_database(run, _READ) == "1"
-    quiet = run(BEHAVE, "--tags", "@JS-102")  # what ended with its machine is not called a failure
+    # What ended with its machine is not called a failure, not even by somebody who may only look.
+    accounts.grant(run(HOLDFAST, "rights", "look").text)
+    looking = {"HOLDFAST_KUBECONFIG": str(accounts.kubeconfig_of("holdfast:suite", tmp_path))}
+    quiet = run(BEHAVE, "--tags", "@JS-102", env=looking)
     assert quiet.code == 0, quiet.text
 
 
