@@ -34,7 +34,8 @@ def somebody_writes_beside_leader(context: BehaveContext) -> None:
 @then("no customer was turned away")
 def no_customer_was_turned_away(context: BehaveContext) -> None:
     """Every request since the first failure or change was answered as it should be."""
-    expect(served.served(context.world), served.turned_away_at_most(0), "Customers were turned away")
+    seen = served.served(context.world)
+    expect(seen, served.turned_away_at_most(0), f"{seen.failed} of {seen.requests} customers were turned away")
 
 
 @then("at most {share:Percent} of customers were turned away")

@@ -81,11 +81,11 @@ class HttpProbe(_Base):
 
     async def attempt(self, seq: int) -> Result:
         url = self._urls[seq % len(self._urls)]
-        headers = self._headers | {"x-request-id": f"{self.name}-{seq:08d}"}
-        reply = await exchange(url, self._method, headers, self._body, self.within)
+        asked = f"{self.name}-{seq:08d}"
+        reply = await exchange(url, self._method, self._headers | {"x-request-id": asked}, self._body, self.within)
         instance = reply.headers.get("x-served-by", "")
         if reply.status not in self._statuses:
-            return Result("fail", reply.error or _short(reply), reply.status, instance=instance)
+            return Result("fail", reply.error or _short(reply, asked), reply.status, instance=instance)
         if self._words.encode() not in reply.body:
             return Result("fail", f'a page without "{self._words}"', reply.status, instance=instance)
         told = reply.json() if self._fields else {}
@@ -129,9 +129,9 @@ class WriteProbe(_Base):
         asked = "-".join(filter(None, (self._ledger, self.name, f"{seq:06d}")))[-64:]  # 64: what systems take over
         url, headers = _filled(self._urls[seq % len(self._urls)], words), self._headers | {"x-request-id": asked}
         reply = await exchange(url, self._method, headers, body.encode(), self.within)
-        return self._judge(reply, seq)
+        return self._judge(reply, seq, asked)
 
-    def _judge(self, reply: Reply, seq: int) -> Result:
+    def _judge(self, reply: Reply, seq: int, asked: str) -> Result:
         instance = reply.headers.get("x-served-by", "")
         if reply.status == 0:
             return Result("info" if reply.sent else "fail", reply.error)
@@ -142,7 +142,7 @@ class WriteProbe(_Base):
             facts = {name: str(value) for name, value in told.items()} | self._written(seq)
             return Result("ok", "", reply.status, member, timeline, instance, facts)
         refused = _shows(self._refused, reply.status, answer) and not _shows(self._open, reply.status, answer)
-        return Result("fail" if refused else "info", _short(reply), reply.status, instance=instance)
+        return Result("fail" if refused else "info", _short(reply, asked), reply.status, instance=instance)
 
 
 class DirectProbe(_Base):
@@ -286,8 +286,10 @@ def _payload(seq: int) -> str:
     return f"row {seq:06d}"  # plain text, so that a person can read the table
 
 
-def _short(reply: Reply) -> str:
-    return reply.body[:150].decode(errors="replace").strip() or f"status {reply.status}"  # characters of a refusal
+def _short(reply: Reply, asked: str) -> str:
+    """A refusal without the id of its request, so that equal ones can be counted together."""
+    told = reply.body.replace(asked.encode(), b"...")[:150]  # characters that tell its reason
+    return told.decode(errors="replace").strip() or f"status {reply.status}"
 
 
 def _short_name(host: str) -> str:

@@ -65,6 +65,11 @@ def test_a_page_must_have_its_words(words: str, outcome: str) -> None:
     assert attempted(make, http(200, "A ring of gold")).outcome == outcome
 
 
+def test_equal_refusals_of_different_requests_read_alike() -> None:
+    refusal = http(503, {"error": "busy", "request_id": "r7-sale-000003"})
+    assert attempted(sale, refusal).error == '{"error": "busy", "request_id": "..."}'
+
+
 DONE = {"id": "s1", "sale_number": "SALE-1", "total": "825.00"}
 CONFIRMED = {"X-Confirmed-By": "db-1/00000004", "X-Served-By": "django-1"}
 

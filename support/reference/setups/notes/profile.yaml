@@ -5,7 +5,7 @@ workloads: {server: {deployment: notes, replicas: 2, port: 8888, health: /v1/__l
 web:
   notes:
     url: http://notes:8888
-    page: /v1/
+    page: /   # redirects to /v1/
     contains: kinto
     write:
       path: /v1/buckets/notes/collections/notes/records
