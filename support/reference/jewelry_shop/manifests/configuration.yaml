@@ -15,7 +15,7 @@ data:
   DB_POOL_MAX: "4"                 # connections per process
   DB_POOL_WAIT_S: "2"
   DB_DEADLINE_S: "10"              # longest time that one request may spend on the database
-  WEB_CONCURRENT_MAX: "8"          # requests inside one process beside health pages
+  WEB_CONCURRENT_MAX: "8"          # requests at work in one process beside health pages
   REDIS_USE_SENTINEL: "True"
   REDIS_SENTINELS: redis-sentinel-0.redis-sentinel-headless,redis-sentinel-1.redis-sentinel-headless,redis-sentinel-2.redis-sentinel-headless
   REDIS_MASTER_NAME: mymaster

@@ -1,4 +1,4 @@
-"""gunicorn: two processes with twelve threads each, the application loaded once before they part."""
+"""gunicorn: two processes with threads, the application loaded once before they part."""
 
 from typing import Any
 
@@ -6,11 +6,12 @@ from prometheus_client import multiprocess
 
 from shop.config import config as settings  # `config` is a setting of gunicorn
 from shop.logs import LOGGING
+from shop.places import WAITING
 
 bind = "0.0.0.0:8000"
 worker_class = "gthread"
 workers = 2
-threads = 12
+threads = settings.web_concurrent_max + WAITING + 4  # four stay free for health pages
 preload_app = True
 graceful_timeout = 20
 worker_tmp_dir = "/run/shop"

@@ -2,7 +2,6 @@
 
 import logging
 import re
-import threading
 import time
 from collections.abc import Callable
 
@@ -14,18 +13,20 @@ from shop.config import config
 from shop.errors import answer_to, bad_request, unavailable
 from shop.health.checker import database_reason
 from shop.logs import log_event
+from shop.places import Places
 from shop.request import RequestState, enter_request, new_request_id
 
+_TURN_S = 3.0  # seconds for which a request may wait for its turn; they count towards its deadline
 _GIVEN_ID = re.compile(r"[A-Za-z0-9_.-]{8,64}")
 _TRACEPARENT = re.compile(r"[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}")
 
 
 class RequestMiddleware:
-    """Counts the requests at work in this process and answers `busy` at once when there are too many."""
+    """Counts the requests at work in this process and answers `busy` when there are too many."""
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
         self._get_response = get_response
-        self._places = threading.BoundedSemaphore(config.web_concurrent_max)
+        self._places = Places(config.web_concurrent_max)
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
         """One request."""
@@ -51,14 +52,12 @@ class RequestMiddleware:
         return answer_to(exception)
 
     def _limited(self, request: HttpRequest) -> HttpResponse:
-        if not self._places.acquire(blocking=False):
-            return unavailable("busy", database_reason() or "this instance has too many requests at work")
-        try:
+        with self._places.taken(0.0 if database_reason() else _TURN_S) as taken:  # nobody waits for what is away
+            if not taken:
+                return unavailable("busy", database_reason() or "this instance has too many requests at work")
             if config.shop_delay_ms:
                 time.sleep(config.shop_delay_ms / 1000)
             return self._get_response(request)
-        finally:
-            self._places.release()
 
 
 def _state_of(request: HttpRequest) -> RequestState:
