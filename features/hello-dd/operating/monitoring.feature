@@ -3,13 +3,11 @@ Feature: Monitoring
   Whoever is called at night looks at metrics and logs first. A missing error costs
   an hour, and a password in a log costs much more.
 
-  Background:
-    Given 10 pieces of a product are in stock at 45.00
-
   Rule: Metrics count everything exactly once
 
     @HD-381 @serial @needs.instance_access
     Scenario: Requests, errors and sales are counted exactly
+      Given 10 pieces of a product are in stock at 45.00
       When customers look at goods, mistype, and buy what is there and what is not
       Then every request and every sale is counted exactly once
       And no count ever goes down
@@ -18,6 +16,7 @@ Feature: Monitoring
 
     @HD-401 @smoke
     Scenario: Every problem can be found, and nothing about a customer
+      Given 2 pieces of a product are in stock at 45.00
       When customers look at goods, mistype, and buy what is there and what is not
       Then every line in the logs says when, where and what
       And every request can be followed through the logs
