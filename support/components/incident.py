@@ -127,9 +127,9 @@ class Incident:
         """
         self.traffic.settle(since.before if since else self.in_effect, limit + self.world.suite.limits.settle)
 
-    def stop_all(self) -> None:
-        """Ends the customers everywhere, as soon as enough was confirmed after the last failure."""
-        self.settle(self.world.suite.limits.settle)
+    def stop_all(self, since: Moment | None = None) -> None:
+        """Ends the customers everywhere, as soon as enough was confirmed after the last failure, and after `since`."""
+        self.settle(self.world.suite.limits.settle, since)
         self.traffic.stop_all()
 
     def await_end(self) -> None:
@@ -140,6 +140,14 @@ class Incident:
         ends = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds + _AFTER_S
         wait_until(self.world, ends, "The fault does not end")
         ready.end(self.injection, [self.traffic.run])
+
+    def end(self) -> Moment:
+        """Waits for the end of the fault; between which moments it came. Raises Unknown when nobody saw it."""
+        self.await_end()
+        seen_over = self.traffic.run.marks.get(self.injection.ended)
+        if seen_over is None:
+            raise Unknown("nobody saw the end of the failure")
+        return Moment(self.in_effect + self.injection.fault.seconds, seen_over)
 
     def confirmed_after(self) -> list[Attempt]:
         """Confirmed writes of every kind that began after the fault was in effect and name who confirmed them."""
@@ -293,12 +301,8 @@ def judge_after_end(incident: Incident, limit: float) -> Judged:
 
     Raises Unknown when nobody saw it end.
     """
-    incident.await_end()
-    lasted, seen_over = incident.injection.fault.seconds, incident.traffic.run.marks.get(incident.injection.ended)
-    if seen_over is None:
-        raise Unknown("nobody saw the end of the failure")
-    end = Moment(incident.in_effect + lasted, seen_over)
-    over = f"{lasted:g} to {seen_over - incident.in_effect:.1f} s after it had begun"
+    end = incident.end()
+    over = f"{incident.injection.fault.seconds:g} to {end.before - incident.in_effect:.1f} s after it had begun"
     judged = incident.judge(limit, end, figures=[("failure over", over)])
     return judged if judged.verdict.kept else replace(judged, causes=[*incident.aftermath(limit), *judged.causes])
 

@@ -19,6 +19,7 @@ from support.observers.run import ObserverError
 from support.waiting import SYSTEM_CLOCK
 
 _MENDED_AFTER_S = 10.0  # seconds past its own end after which others mend a fault
+_AT_ONCE_S = 1.0  # seconds in which most faults are injected
 
 
 class Fault(Protocol):
@@ -153,7 +154,7 @@ class FaultRunner:
             seconds=fault.seconds + _MENDED_AFTER_S,
             remedies=fault.remedies(),
         )
-        until = SYSTEM_CLOCK.now() + fault.seconds
+        begun = SYSTEM_CLOCK.now()
         marks = [f"fault-{number}", f"in-effect-{number}", f"ended-{number}"]
         intents.write(self._cluster, intent)
         try:
@@ -161,11 +162,15 @@ class FaultRunner:
                 marker.mark(marks[0])  # without this moment there is no verdict: better no fault
             fault.inject(self._cluster)
             _mark(marking, marks[1])
+            took = SYSTEM_CLOCK.now() - begun
+            # Its time counts from now, and it has no timer of its own: the janitor would end it too early.
+            if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
+                intents.postpone(self._cluster, intent, took)
             proof = fault.verify_injected(self._cluster, within)
         except BaseException:
             self._undo(fault, intent.name)
             raise
-        injection = Injection(fault, intent.name, original, proof, *marks, until=until)
+        injection = Injection(fault, intent.name, original, proof, *marks, until=begun + fault.seconds)
         self.open.append(injection)
         return injection
 

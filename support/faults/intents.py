@@ -142,6 +142,11 @@ def write(cluster: Cluster, intent: Intent) -> None:
     cluster.create("configmaps", intent.body(), NAMESPACE)
 
 
+def postpone(cluster: Cluster, intent: Intent, seconds: float) -> None:
+    """It is to be mended so many seconds later than was written down."""
+    cluster.patch("configmaps", intent.name, {"data": {"seconds": f"{intent.seconds + seconds:.0f}"}}, NAMESPACE)
+
+
 def remove(cluster: Cluster, name: str) -> None:
     """The fault is over and was seen to be."""
     cluster.delete("configmaps", name, NAMESPACE)

@@ -53,8 +53,7 @@ class HealthInOutage:
 def health(world: World) -> HealthInOutage:
     """Waits for the end of the freeze and gathers what was said during it. Raises Unknown when it was bad before."""
     story = world.incident
-    story.await_end()
-    story.stop_all()
+    story.stop_all(story.end())  # a later step may count the customers from then on
     asked = story.traffic.attempts(READY, ALIVE)
     earlier = [one for one in asked if one.end < story.fault]
     if not earlier or any(one.status != _OK for one in earlier):

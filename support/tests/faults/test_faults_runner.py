@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -12,7 +13,7 @@ from support.faults.base import Fault, FaultRunner
 from support.faults.divergence import DatabaseDiverged
 from support.faults.guards import Guards
 from support.faults.halt import halt
-from support.faults.intents import InContainer, read_all
+from support.faults.intents import ByPatch, InContainer, read_all
 from support.faults.machines import ClusterPowerOff, NodeCutOff, NodePowerOff
 from support.faults.pods import AllPodsDeleted, PodDeleted
 from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
@@ -66,6 +67,15 @@ def test_the_intent_is_written_before_and_removed_after_the_fault() -> None:
     assert read_all(cluster.as_cluster()) == []
     assert marks.seen[-1][0] == "ended-1"
     assert faults.open == []
+
+
+def test_a_fault_that_took_long_to_inject_is_mended_so_much_later(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster, slow = shop(), MagicMock(kind="parts-cut-off", target="db", seconds=30)
+    slow.precheck.return_value = "open"
+    slow.remedies.return_value = [ByPatch("shop", "networkpolicies", "db", "uid", [])]
+    monkeypatch.setattr("support.faults.base.SYSTEM_CLOCK", MagicMock(now=lambda: 14.0 * slow.inject.call_count))
+    FaultRunner(cluster.as_cluster(), MagicMock(), "run").inject(slow)
+    assert [one.seconds for one in read_all(cluster.as_cluster())] == [14 + 30 + 10]  # the last: past its end
 
 
 def test_a_child_that_ended_while_its_parent_was_stopped_is_no_doubt_about_the_freeze() -> None:
