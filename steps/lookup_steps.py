@@ -57,7 +57,8 @@ def there_is_one_leader(context: BehaveContext) -> None:
     """All servers and all records name the same one."""
     store, limits = context.world.things.get(leaders.Leader).store, context.suite.limits
     sure, reason = leaders.has_one_leader(), "It is not certain who leads"
-    context.world.eventually(store.leadership, sure, limits.at_rest, reason, lasting=limits.steady)
+    lasting = limits.steady if store.labelled else 0.0
+    context.world.eventually(store.leadership, sure, limits.at_rest, reason, lasting=lasting)
 
 
 @then("all others copy it")

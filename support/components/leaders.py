@@ -31,6 +31,7 @@ class Led(Protocol):
     """A store that has a leader."""
 
     name: str
+    labelled: bool  # whether labels tell who leads: where two programs set them in turn, one look is not enough
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """Everybody asked anew."""

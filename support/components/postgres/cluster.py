@@ -109,6 +109,7 @@ class Postgres(Workload):
     """One PostgreSQL of the profile, as its members, its supervisor's records and its Services tell of it."""
 
     entry: model.Postgres
+    labelled = True  # see Led
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)

@@ -108,6 +108,7 @@ class Redis(_Answering):
 
     processes = (Processes.CACHE,)
     entry: model.Redis
+    labelled = False  # see Led
 
     @property
     def sentinel(self) -> model.Sentinel:

@@ -21,7 +21,7 @@ from support.waiting import SYSTEM_CLOCK
 SYSTEMS = Path(__file__).with_name("systems")
 HOLDFAST = str(Path(sys.executable).parent / "holdfast")
 BEHAVE = str(Path(sys.executable).parent / "behave")
-# Seconds: the longest command is a whole run (an hour) with room to spare.
+# Seconds: the longest command is a whole run (70 minutes) with room to spare.
 LONGEST_S = 5400.0
 REFUSED_WITHIN_S = 5.0  # the promise
 

@@ -51,7 +51,7 @@ def ended(found: Sequence[Attempt]) -> Any:
     made = journal(found)
     return fake(
         journal=made,
-        marks={"before": FAULT, "after": IN_EFFECT},
+        marks={"before": FAULT, "after": IN_EFFECT, "ended": IN_EFFECT + 62.0},
         attempts=made.attempts,
         read=lambda: made,
         to_suite_time=lambda at: at,

@@ -103,9 +103,7 @@ def resumption(away: float) -> Any:
 
 def way_back(away: float) -> Any:
     """The way to the database was open again after 62 s, sales after so many."""
-    story = failover(attempts(SALES, away))
-    story.traffic.run.marks["ended"] = IN_EFFECT + 62.0
-    return story
+    return failover(attempts(SALES, away))
 
 
 # ---------------------------------------------------------------- cold start, keepsakes
