@@ -55,10 +55,7 @@ def trace_shows_each_service(context: BehaveContext, limit: Duration) -> None:
 @then("there is exactly one leader")
 def there_is_one_leader(context: BehaveContext) -> None:
     """All servers and all records name the same one."""
-    store, limits = context.world.things.get(leaders.Leader).store, context.suite.limits
-    sure, reason = leaders.has_one_leader(), "It is not certain who leads"
-    lasting = limits.steady if store.labelled else 0.0
-    context.world.eventually(store.leadership, sure, limits.at_rest, reason, lasting=lasting)
+    leaders.demand_one_leader(context.world, context.world.things.get(leaders.Leader).store)
 
 
 @then("all others copy it")

@@ -55,6 +55,13 @@ def has_one_leader() -> ComplaintMatcher[Leadership]:
     return without_complaints("one leader that everybody names", lambda seen: seen.disputes)
 
 
+def demand_one_leader(world: World, store: Led) -> None:
+    """Raises AssertionError unless everybody soon names the same leader, and goes on doing so where labels tell it."""
+    limits = world.suite.limits
+    lasting = limits.steady if store.labelled else 0.0
+    world.eventually(store.leadership, has_one_leader(), limits.at_rest, "It is not certain who leads", lasting=lasting)
+
+
 def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
     """Matches when there are so many copies, each follows the leader, and none of them is behind."""
 

@@ -40,12 +40,13 @@ _SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, sentinel=True)
 def _database(view: ClusterView) -> Leader:
     store: Any = fake(view=lambda _: view, **_SERVERS)
     asked = {name: partial(getattr(Postgres, name), store) for name in ("leadership", "unrest", "risks")}
-    return Leader(fake(**asked))
+    return Leader(fake(labelled=Postgres.labelled, **asked))
 
 
 def _cache(view: CacheView) -> Leader:
     store: Any = fake(view=lambda: view, whole=lambda: agrees_on_one_master(2, 3), **_SERVERS)
-    return Leader(fake(leadership=partial(Redis.leadership, store), unrest=partial(Redis.unrest, store)))
+    asked = {name: partial(getattr(Redis, name), store) for name in ("leadership", "unrest")}
+    return Leader(fake(labelled=Redis.labelled, **asked))
 
 
 def _kept(*places: bool) -> Leader:
