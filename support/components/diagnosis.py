@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -66,7 +67,7 @@ def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding
 def known_causes(system: Installation) -> list[str]:
     """The causes in all areas that can be looked at without changing the system; what cannot be read is left out."""
     found: list[str] = []
-    for area in ("parts", "addresses", "growth", "failover", "fences"):
+    for area in ("parts", "addresses", "growth", "pause", "fences"):
         try:
             found += diagnose(system, area).causes
         except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
@@ -177,7 +178,7 @@ def _metrics(system: Installation) -> str:
     return f"metrics API not available ({', '.join(str(one.get('reason')) for one in available)})"
 
 
-def _failover(system: Installation) -> Look:
+def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
     seen, causes = [], []
     for database in _databases(system):
         live = database.settings()
@@ -187,7 +188,7 @@ def _failover(system: Installation) -> Look:
         history = [" ".join(map(str, entry[:5])) for entry in database.history()[-_HISTORY:]]
         seen += [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
         seen.append(f"history: {'; '.join(history) or 'no change of leadership yet'}")
-        causes += settings.blame(PROMISED_TAKEOVER_S)
+        causes += settings.blame(limit)
     return seen, causes
 
 
@@ -229,5 +230,7 @@ _LOOKS: Mapping[str, Callable[[Installation], Look]] = {
     "database": _database,
     "growth": _growth,
     "failover": _failover,
+    # Slow settings explain nothing but a slow takeover, and that names them itself.
+    "pause": lambda system: _failover(system, math.inf),
     "fences": _fences,
 }

@@ -366,13 +366,18 @@ def _answer(call: Call, came: HttpAnswer) -> Answer:
 
 def entrances_by_machine(cluster: Cluster, namespace: str) -> dict[str, str]:
     """The address of each machine that carries a ready entrance. Raises Unknown when there is none."""
-    pods = cluster.list("pods", namespace, "app=envoy")
-    carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body)}
+    pods = cluster.list("pods", namespace)
+    carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body) and is_entrance(body)}
     nodes = [body for body in cluster.list("nodes") if body["metadata"]["name"] in carrying]
     found = {body["metadata"]["name"]: _address(body) for body in sorted(nodes, key=_control_plane_first)}
     if not found:
         raise Unknown(f'no machine has a ready entrance (namespace "{namespace}")')
     return found
+
+
+def is_entrance(pod: Json) -> bool:
+    """Whether it has its machine's port for HTTP or HTTPS, whichever ingress controller it is."""
+    return any(port.get("hostPort") in (80, 443) for one in pod["spec"]["containers"] for port in one.get("ports", ()))
 
 
 def _control_plane_first(body: Json) -> tuple[bool, str]:

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from support.cluster import ApiError, Cluster, Json, NotFound, Unreachable
+from support.components.installation import is_entrance
 from support.profiles.model import Web
 from support.waiting import Deadline
 
@@ -41,10 +42,10 @@ class Namespace:
 def read(cluster: Cluster, name: str) -> Namespace:
     """Everything that tells of databases, caches and websites there. Secrets are not read."""
     asked: dict[str, Callable[[], Sequence[Json]]] = {kind: partial(cluster.list, kind, name) for kind in _KINDS}
-    asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default, "app=envoy")
+    asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
     answers = at_once(asked)
     found = {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}
-    entrance = bool(found.pop(_ENTRANCE, None))
+    entrance = any(map(is_entrance, found.pop(_ENTRANCE, ())))
     operated = any(_OPERATED in (pod["metadata"].get("labels") or {}) for pod in found.get("pods", ()))
     unread = [
         f"{kind}: {error.reason}"

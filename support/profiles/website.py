@@ -42,7 +42,7 @@ class Web(Section):
     address: str = ""
     """where that name leads; empty: to a machine of the cluster with a ready entrance"""
     entrance: str = "projectcontour"
-    """the namespace in which the entrance of the cluster runs"""
+    """the namespace of the ingress controller, if it listens on the ports of the machines"""
     page: str = Field(default="/", pattern=r"^/")
     """the page that customers look at"""
     contains: str = ""

@@ -81,6 +81,8 @@ class Failover(Incident):
         found, sales, direct = self.blame(limit), seen.bounds, self.measure(DIRECT).bounds
         if self.bar.id == _LOST_COPY:
             found.append("writes wait for a copy that is gone")
+        elif self.bar.seconds < self.injection.fault.seconds <= direct.lower and not self.settings.paused:
+            found.insert(0, "nobody took over as long as the failure lasted")
         if late_although_writable(sales, direct, limit):
             writable = direct.worst.back if direct.worst else self.fault
             back = sales.worst.back if sales.worst else self.fault

@@ -134,10 +134,12 @@ def _seen_by(run: ProbeRun, traffic: Traffic) -> Seen:
 def turns(incident: Failover) -> list[str]:
     """A leader that was lost once is followed once: it restarts in its place, or another member is promoted.
 
-    Raises Unknown when nothing was confirmed on a later timeline.
+    Patroni promotes it anew after a restart; under an operator it stays on its timeline. Raises Unknown when nothing
+    was confirmed after the loss.
     """
-    found = list(dict.fromkeys((one.answered_by, int(one.timeline, 16)) for one in incident.taken_over()))
+    later = incident.taken_over() or incident.confirmed_after()
+    found = list(dict.fromkeys((one.answered_by, int(one.timeline or "0", 16)) for one in later))
     if not found:
-        raise Unknown(f"nothing was confirmed on a later timeline than {incident.before.timeline}")
+        raise Unknown("nothing was confirmed after the leader was lost")
     told = ", ".join(f"{member} on timeline {timeline}" for member, timeline in found)
     return [] if len(found) == 1 else [f"more than one member or timeline confirmed: {told}"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from support.clients.sql import SqlClient
+from support.clients.sql import QuestionFailed, SqlClient
 from support.components.installation import Installation
 from support.components.workloads.workloads import Pod
 from support.matchers import ComplaintMatcher, without_complaints
@@ -14,6 +14,7 @@ from support.waiting import Unknown
 from support.world import World
 
 _READ_ONLY = "25006"  # the database's code for a write in a read-only transaction
+_NO_TABLE = "42P01"  # and for a table that it does not know
 _WRITE = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES (%s, 'refusal', 0, '', '')"
 _NEWEST = "SELECT 1 AS found FROM {table} WHERE ledger_id = %s AND client = %s AND seq >= %s LIMIT 1"
 _DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 'recovery_min_apply_delay'"
@@ -30,16 +31,20 @@ class Copies:
         return f"visible on {len(self.have_it)} of {len(self.followers)}: {', '.join(self.have_it) or 'none'}"
 
 
-def followers(system: Installation) -> list[Pod]:
-    """The ready database members that do not have the leader's address."""
-    address = system.database.leader_record()[1]
-    return [pod for pod in system.parts.ready_pods(system.database.name) if pod.ip != address]
+def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bool:
+    """A follower that is far behind has not even the table yet."""
+    try:
+        return bool(system.sql.ask(pod.ip, query, list(parameters)))
+    except QuestionFailed as error:
+        if error.sqlstate != _NO_TABLE:
+            raise
+        return False
 
 
 def copies_of(system: Installation, query: str, *parameters: object) -> Copies:
     """Looks on every follower for a row that this query finds where it is."""
-    pods = followers(system)
-    found = [pod.name for pod in pods if system.sql.ask(pod.ip, query, list(parameters))]
+    pods = system.database.followers()
+    found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
     return Copies([pod.name for pod in pods], found)
 
 
@@ -63,7 +68,7 @@ def try_to_write_to_followers(system: Installation) -> WriteAttempts:
     """One write straight to each follower, under the suite's own account and in its own table."""
     client: SqlClient = system.direct_sql
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=system.database.table)
-    answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in followers(system)]
+    answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in system.database.followers()]
     if not answers:
         raise Unknown("there is no follower to write to")
     return WriteAttempts(answers)
@@ -81,11 +86,11 @@ def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
 
 def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
     """Who does not have a confirmed write yet, and why, if a setting tells it; also who is missing."""
-    question, pods = _NEWEST.format(table=system.database.table), followers(system)
+    question, pods = _NEWEST.format(table=system.database.table), system.database.followers()
     least = system.database.entry.least - 1
     found = [] if len(pods) >= least else [f"{len(pods)} copies instead of {least}"]
     for pod in pods:
-        if not system.sql.ask(pod.ip, question, [ledger, newest.probe, newest.seq]):
+        if not _finds(system, pod, question, ledger, newest.probe, newest.seq):
             delay = float(system.sql.value(pod.ip, _DELAY))
             found.append(f"{pod.name} is {delay:g} s behind, as it is set" if delay else f"{pod.name} is behind")
     return found

@@ -253,4 +253,4 @@ def demand_writes_again(world: World, store: str, limit: float) -> None:
         return
     judged = world.incident.judge(limit)
     matcher = keeps_the_promise(f"writes confirmed within {limit:g} s")
-    expect(judged, matcher, f"The {store} was away for longer than {limit:g} s")
+    expect(judged, matcher, f"The {store} did not accept new data again in time: {judged.verdict.reason}")

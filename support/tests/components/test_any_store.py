@@ -11,10 +11,11 @@ from typing import Any
 
 import pytest
 
+from support.clients.sql import QuestionFailed
 from support.cluster.execution import ExecResult
 from support.components import leaders, volumes
 from support.components.installation import Clients, Installation
-from support.components.postgres import backup, failures
+from support.components.postgres import backup, failures, leadership, replication_at_rest
 from support.components.postgres.cluster import Postgres
 from support.components.postgres.settings import failover_settings
 from support.components.redis import memory
@@ -310,3 +311,19 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     )
     Redis.ask_watcher(redis, fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", [["PING"]])]
+
+
+def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:
+    def ask(host: str, *_: object) -> None:
+        raise QuestionFailed(host, 'relation "holdfast.ledger" does not exist', "42P01")
+
+    database = fake(table="holdfast.ledger", entry=fake(least=2), followers=lambda: [POD])
+    system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))
+    found = replication_at_rest.behind(system, "ledger", fake(probe="direct", seq=1))
+    assert found == [f"{POD.name} is 60 s behind, as it is set"]
+
+
+@pytest.mark.parametrize(("members", "complaints"), [(["db-1", "db-1"], 0), (["db-1", "db-2"], 1)])
+def test_a_leader_may_come_back_on_its_timeline_but_nobody_beside_it(members: list[str], complaints: int) -> None:
+    confirmed = [fake(answered_by=name, timeline="02") for name in members]
+    assert len(leadership.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints

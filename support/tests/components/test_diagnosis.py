@@ -113,6 +113,12 @@ def test_a_platform_that_is_well_has_no_cause(area: str) -> None:
     assert diagnosis.tells_how_it_is().matches(finding)
 
 
+def test_a_long_lease_is_not_called_the_cause_of_whatever_is_red() -> None:
+    slow = shop(settings={"ttl": 80, "loop_wait": 2})
+    assert diagnosis.diagnose(slow, "failover").causes == ["lease of 80 s makes takeover slower than 30 s"]
+    assert diagnosis.known_causes(slow) == diagnosis.known_causes(shop())
+
+
 def test_instances_that_have_just_begun_are_no_cause() -> None:
     assert diagnosis.known_causes(shop(conditions=[YOUNG])) == diagnosis.known_causes(shop())
 
@@ -133,7 +139,6 @@ FOR_DATABASES = {"metadata": {"name": "databases"}, "spec": {"podSelector": {"ma
     [
         ("growth", {"available": "False"}, "autoscaler has no metrics: metrics API not available (MissingEndpoints)"),
         ("growth", {"conditions": [NO_FIGURES]}, "autoscaler ScalingActive: FailedGetResourceMetric (no answer)"),
-        ("failover", {"settings": {"ttl": 80, "loop_wait": 2}}, "lease of 80 s makes takeover slower than 30 s"),
         ("failover", {"settings": {"ttl": 20, "loop_wait": 2, "pause": True}}, "the failover is paused"),
         ("fences", {"policies": [FOR_DATABASES]}, "no network policy selects nginx-1"),
     ],
@@ -229,9 +234,9 @@ def test_a_diagnosis_that_says_nothing_or_too_late_does_not_match() -> None:
 
 
 def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
-    system = shop(settings={"ttl": 80, "loop_wait": 2})
+    system = shop(settings={"pause": True})
     cast(Any, system.cluster).get = lambda *_: (_ for _ in ()).throw(error_for(500, "x", "y"))
-    assert diagnosis.known_causes(system) == diagnosis.known_causes(system)
+    assert "nobody may take over: the failover is paused" in diagnosis.known_causes(system)
 
 
 def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:

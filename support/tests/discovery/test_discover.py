@@ -154,7 +154,7 @@ def test_an_ingress_of_which_nobody_knows_where_its_name_leads(tmp_path: Path) -
     api = made.website()
     api.get("ingresses", "site", NS)["status"] = {"loadBalancer": {}}
     assert next(iter(profile(api, tmp_path).web.values())).url == "http://site"
-    api.put("pods", "envoy", "projectcontour", metadata={"labels": {"app": "envoy"}})  # which the suite finds by itself
+    api.put("pods", "envoy", "projectcontour", spec={"containers": [{"ports": [{"hostPort": 443}]}]})
     assert next(iter(profile(api, tmp_path / "..").web.values())).url == "https://www.example.org"
 
 

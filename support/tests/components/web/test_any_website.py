@@ -177,9 +177,8 @@ def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: 
         home.objects["nodes", None, name]["status"]["addresses"] = [
             {"type": "InternalIP", "address": f"10.5.0.{number}"}
         ]
-        envoy = ready_pod(f"envoy-{name}") | {"spec": {"nodeName": name}}
-        envoy["metadata"]["labels"] = {"app": "envoy"}
-        home.put("pods", envoy, "projectcontour")
+        spec = {"nodeName": name, "containers": [{"ports": [{"hostPort": 80}]}]}
+        home.put("pods", ready_pod(f"any-controller-{name}") | {"spec": spec}, "projectcontour")
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
     seen: Any = made.installation.observer
     seen.broken = lambda url: "10.5.0.1" in url

@@ -23,7 +23,12 @@ spec:
       postInitSQL: [GRANT pg_monitor TO app]   # so that the suite sees how the members copy each other
   postgresql:
     synchronous: {method: any, number: 1}      # else confirmed writes can be lost with the leader
-    parameters: {shared_buffers: 32MB, max_connections: "50", max_wal_size: 256MB, wal_keep_size: 128MB}
+    parameters:
+      shared_buffers: 32MB
+      max_connections: "50"
+      max_wal_size: 256MB
+      wal_keep_size: 128MB
+      wal_retrieve_retry_interval: 500ms       # usually 5 s: a new leader confirms nothing until a copy has found it
   # Two thirds of what is usual: a successor waits for so long when a leader is lost with its machine.
   primaryLease: {leaseDurationSeconds: 10, renewDeadlineSeconds: 7, retryPeriodSeconds: 1}
   smartShutdownTimeout: 15         # seconds for which a client that stays connected may hold up an end; usually three minutes
