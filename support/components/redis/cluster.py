@@ -50,6 +50,7 @@ class Watcher:
     tilted: bool  # its clock has jumped, or it was stopped: it takes part in nothing for a while
     resolves_names: str  # yes or no
     error: str = ""
+    reconfiguring: bool = False  # it has promoted a server, and is still telling the followers
 
 
 class Watchers(list[Watcher]):
@@ -237,6 +238,7 @@ class Redis(_Answering):
             quorum_ok=quorum_ok,
             tilted=own.get("sentinel_tilt", "0") != "0",
             resolves_names=names.get("resolve-hostnames", ""),
+            reconfiguring=facts.get("failover-state") == "reconf_slaves",
         )
 
     def _quorum_ok(self, pod: Pod) -> bool:
@@ -284,6 +286,8 @@ def _gaps(view: CacheView, followers: int, watchers: int) -> list[str]:
         # A watcher never forgets an address: it may know more than there are.
         if not _is_blind(watcher) and watcher.followers < followers:
             found.append(f"{name} knows {watcher.followers} followers instead of {followers}")
+        if watcher.reconfiguring and watcher.followers > followers:
+            found.append(f"{name} has not ended its failover: it remembers followers that are gone (SENTINEL RESET)")
         if watcher.others < watchers - 1:
             found.append(f"{name} knows {watcher.others} other watchers instead of {watchers - 1}")
         if watcher.quorum_ok and watcher.quorum != (view.promised_quorum or watcher.quorum):

@@ -98,6 +98,8 @@ class Observer:
 
 @pytest.fixture
 def system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[AnySystem]:
+    # Usually five connections may wait: on a busy machine more come before the server has its turn.
+    monkeypatch.setattr(ThreadingHTTPServer, "request_queue_size", int(RUN_S * RATE))
     server = ThreadingHTTPServer(("127.0.0.1", 0), Website)
     threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
     write = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}"}

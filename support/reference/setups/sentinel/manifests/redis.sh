@@ -52,6 +52,9 @@ case $1 in
     # Its id comes from its name: else the others would take its successor for one Sentinel more.
     printf '%s\n' 'port 26379' "dir $PWD" "requirepass $SENTINEL_PASSWORD" "sentinel monitor mymaster $address 6379 2" \
       "sentinel auth-pass mymaster $REDISCLI_AUTH" "sentinel myid $(sha1sum <<<"$POD_NAME" | cut -c 1-40)" >sentinel.conf
+    # It remembers the address of every lost pod. Told one after the other, a copy that lives would now and then wait three
+    # minutes behind one of those. 99: all at once.
+    echo 'sentinel parallel-syncs mymaster 99' >>sentinel.conf
     exec redis-sentinel sentinel.conf
     ;;
   known) # a master, or a copy that every Sentinel knows: else nobody could let it take over
