@@ -327,3 +327,8 @@ def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:
 def test_a_leader_may_come_back_on_its_timeline_but_nobody_beside_it(members: list[str], complaints: int) -> None:
     confirmed = [fake(answered_by=name, timeline="02") for name in members]
     assert len(leadership.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
+
+
+def test_a_sentinel_that_waits_for_lost_followers_is_named() -> None:
+    stuck = watched(followers=5, reconfiguring=True)
+    assert "remembers followers that are gone" in mismatch(agrees_on_one_master(2, 3), stuck)
