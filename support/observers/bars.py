@@ -82,9 +82,10 @@ def restart_in_place(loop_wait: float) -> Bar:
     )
 
 
-def planned_handover() -> Bar:
-    """B3: the leader role is handed over on request."""
-    return _sum("B3", "planned handover", ("stop", 1), ("promotion", 1), ("loop", 1), ("reconnect", _RECONNECT))
+def planned_handover(retry: float = 0.0) -> Bar:
+    """B3: the leader role is handed over on request. `retry`: seconds until a copy that writes wait for asks again."""
+    back = ("wal_retrieve_retry_interval", retry) if retry > _RECONNECT else ("reconnect", _RECONNECT)
+    return _sum("B3", "planned handover", ("stop", 1), ("promotion", 1), ("loop", 1), back)
 
 
 def frozen_supervisor(db_deadline: float, pool_wait: float) -> Bar:

@@ -32,7 +32,8 @@ _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _NODE_BACK_S = 300.0  # a machine gets its power back then at the latest, also when the suite has died
 _TAKEOVER_S = 30.0  # until another member leads: what the business was promised for one failure (JS-503)
 _NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
-_TIMEOUT = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 'wal_sender_timeout'"
+_SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = '{}'"
+_TIMEOUT, _RETRY = _SECONDS.format("wal_sender_timeout"), _SECONDS.format("wal_retrieve_retry_interval")
 _NEVER = float("inf")
 _OWN_ROWS = 10  # that only a former leader has: more than one, so that none can be taken for a chance
 
@@ -170,7 +171,9 @@ def ask_for_handover(world: World) -> Failover:
     # A paused supervisor obeys whoever names a successor: that is no change that it could make by itself.
     named = synchronous in {pod.name for pod in database.ready_pods()} and not incident.settings.paused
     fault = database.manager.handover(incident.leader, synchronous if named else "", awaited=False)
-    return incident.strike(fault, bars.planned_handover())
+    # Patroni tells the copies of the new leader. Under an operator they find it by asking again.
+    retry = float(database.sql.value(incident.leader.ip, _RETRY)) if synchronous and database.entry.cnpg else 0.0
+    return incident.strike(fault, bars.planned_handover(retry))
 
 
 def lose_successor(world: World, loss: str) -> SecondFailure:

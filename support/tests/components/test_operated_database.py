@@ -12,6 +12,7 @@ from support.components.fault_injection import injector
 from support.components.installation import Clients
 from support.components.postgres.cluster import Postgres
 from support.components.postgres.leadership import HistoryEntry
+from support.observers import bars
 from support.tests.components.test_one_database import SPACE, over
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
@@ -131,3 +132,8 @@ def test_an_operator_that_may_not_act_is_named(world: World, note: dict[str, str
     assert database.manager.timing(database.settings(), Clients()).blame(30) == [
         "nobody may take over: the failover is paused"
     ]
+
+
+def test_copies_that_ask_for_a_new_leader_too_rarely_are_the_cause_of_a_slow_handover() -> None:
+    assert "the largest part is wal_retrieve_retry_interval 5 s" in bars.planned_handover(5).cause(5)
+    assert bars.planned_handover(0.5).cause(5) == ""

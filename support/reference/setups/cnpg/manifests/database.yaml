@@ -29,8 +29,9 @@ spec:
       max_wal_size: 256MB
       wal_keep_size: 128MB
       wal_retrieve_retry_interval: 500ms       # usually 5 s: a new leader confirms nothing until a copy has found it
-  # Two thirds of what is usual: a successor waits for so long when a leader is lost with its machine.
-  primaryLease: {leaseDurationSeconds: 10, renewDeadlineSeconds: 7, retryPeriodSeconds: 1}
+  # A third of what is usual: a successor waits for so long when a leader is lost with its machine. With 10 s writes were
+  # away for 43 to 47 s, and 45 are promised.
+  primaryLease: {leaseDurationSeconds: 5, renewDeadlineSeconds: 4, retryPeriodSeconds: 1}
   smartShutdownTimeout: 15         # seconds for which a client that stays connected may hold up an end; usually three minutes
   resources:
     requests: {cpu: 20m, memory: 96Mi}
