@@ -80,7 +80,8 @@ class Written:
         """Takes everything away again. Raises Unknown when something stays."""
         names = [self.tried, *filter(None, map(self._name, attempts))]
         paths = [self.template.remove.replace(_NAME, name) for name in names]
-        staying = [one for one in self._send("DELETE", paths) if one.status not in _GONE]
+        # One after the other: a website may refuse changes of one list that come at the same moment.
+        staying = [one for one in self._send("DELETE", paths, at_once=1) if one.status not in _GONE]
         if staying:
             raise Unknown(f"{len(staying)} things that customers have written could not be removed: {staying[0]}")
 
@@ -107,10 +108,10 @@ class Written:
                 raise Unknown(f"what customers have written could not be read: {answer}")
         return [pages[path] for path in paths]
 
-    def _send(self, method: str, paths: Sequence[str]) -> list[Answer]:
+    def _send(self, method: str, paths: Sequence[str], at_once: int = _AT_ONCE) -> list[Answer]:
         calls = [Call(method, path) for path in paths]
         pieces = [calls[start : start + _PIECE] for start in range(0, len(calls), _PIECE)]
-        return [answer for piece in pieces for answer in self.way.send_all(piece, _AT_ONCE)]
+        return [answer for piece in pieces for answer in self.way.send_all(piece, at_once)]
 
     def _sights(self, answer: Answer, name: str) -> int:
         """How often a page has a name. One that the website gave may be a number, and that stands for other things."""

@@ -1,4 +1,4 @@
-# A Redis whose Sentinels have their default settings: they replace a master only when it has been silent for 30 s, which is
+# A Redis whose Sentinels have their default times: they replace a master only when it has been silent for 30 s, which is
 # longer than promised (RD-102, RD-103, RD-106).
 promises: [redis]
 cluster: {namespace: caches}

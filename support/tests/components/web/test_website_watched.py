@@ -22,6 +22,7 @@ from support.observers.ledger import compare
 from support.observers.observer import HttpAnswer
 from support.observers.plan import ProbePlan
 from support.profiles.model import Profile
+from support.profiles.website import Write
 from support.settings import settings_from
 from support.tests.controls.control import fake
 
@@ -134,3 +135,9 @@ def test_what_customers_wrote_is_read_back(
     read = compare(attempts, traffic.listed() or (), "the website")
     assert bool(read.lost) is forgetful
     assert written.is_all_there().matches(read) is False if forgetful else read.clean
+
+
+def test_things_are_removed_one_after_the_other() -> None:
+    way = fake(send_all=lambda calls, at_once: [fake(status=200 if at_once == 1 else 409) for _ in calls])
+    template = Write(path="/notes", body={"key": "{id}"}, read="/notes/{id}", remove="/notes/{id}")
+    written.Written(way, template, "ledger", tried="first").remove([fake(seq=1), fake(seq=2)])
