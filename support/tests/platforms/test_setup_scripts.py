@@ -101,7 +101,7 @@ def test_a_sentinel_knows_the_master_by_address_and_keeps_its_id(tmp_path: Path)
     code, told = start(tmp_path, "sentinel", answers)
     assert code == 0
     assert f"sentinel monitor mymaster {OTHER} 6379 2\nsentinel auth-pass mymaster word\n" in told
-    assert len(told.partition("sentinel myid ")[2].strip()) == 40  # as Redis demands
+    assert len(told.partition("sentinel myid ")[2].split()[0]) == 40  # as Redis demands
     assert start(tmp_path, "sentinel", answers)[1] == told
 
 
