@@ -16,6 +16,6 @@ Feature: New versions of a website
       And no customer was turned away
 
     @WB-104 @disruptive
-    Scenario: A version that cannot start never takes the place of a website
+    Scenario: Nobody is turned away while a version of the website cannot be downloaded
       When a version with a program that cannot be downloaded is released
       Then no customer was turned away

@@ -16,12 +16,11 @@ from support.errors import ExitCode, Refusal
 from support.paths import project_dir
 from support.profiles.mistakes import tell
 from support.profiles.model import Profile
+from support.profiles.names import GENERAL, mistakes_in_names, unknown
 from support.profiles.own import own_sections
 
 __all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names"]
 
-# Folders of features that are named like a section of the profile: they are promised of each entry of that section.
-GENERAL = ("postgres", "redis", "web")
 USUAL = "jewelry-shop"
 
 _SHIPPED = Path(__file__).parent
@@ -57,12 +56,12 @@ def load_profile(name: str) -> Profile:
     found: list[str] = []
     try:
         body, found = _read(file)
-        found += [*_mistakes_in_promises(body), *_mistakes_in_own(body)]
+        found += [*_mistakes_in_promises(body), *mistakes_in_names(body), *_mistakes_in_own(body)]
         profile = Profile.model_validate(body)
     except ValidationError as error:
         found = [*tell(error, Profile), *found]
     except (yaml.YAMLError, OSError, UnicodeDecodeError) as error:
-        found = [" ".join(str(error).split())]
+        found = [" ".join(str(error).replace('"<unicode string>", ', "").split())]
     if found:
         raise Refusal(f"The profile {file.name} {_counted(found)}", "", ExitCode.USAGE)
     return profile
@@ -93,18 +92,9 @@ def _doubled(node: Any, path: list[str]) -> Iterator[str]:
 
 def _mistakes_in_promises(body: Any) -> list[str]:
     """Folders of features and ids of promises that do not exist."""
-    if not isinstance(body, dict):
-        return []
-    named = {key: body.get(key) for key in ("promises", "limits", "expected")}
-    known = {"promises": [*GENERAL, *own_sections(), *{one.system for one in promises().values()} - {"suite"}]}
-    found = []
-    for key, words in named.items():
-        for word in words if isinstance(words, list | dict) else ():
-            there = known.get(key, promises())
-            if word not in there:
-                close = difflib.get_close_matches(str(word), there, n=1)
-                found.append(f"{key}: there is no {word!r}.{f' Did you mean {close[0]!r}?' if close else ''}")
-    return found
+    folders = [*GENERAL, *own_sections(), *{one.system for one in promises().values()} - {"suite"}]
+    known = {"promises": folders, "limits": list(promises()), "expected": list(promises())}
+    return [told for key, there in known.items() for told in unknown(body, (key,), there)]
 
 
 def _mistakes_in_own(body: Any) -> list[str]:
@@ -112,7 +102,7 @@ def _mistakes_in_own(body: Any) -> list[str]:
     if not isinstance(body, dict) or not isinstance(body.get("promises"), list):
         return []
     models = own_sections()
-    wanted = [models[folder] for folder in body["promises"] if folder in models]
+    wanted = [models[folder] for folder in map(str, body["promises"]) if folder in models]
     own = body.get("own") or {}
     if not wanted:
         return [f"own: nothing of this platform's promises reads {key!r}." for key in own]

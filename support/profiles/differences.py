@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from datetime import date
 from typing import Any
 
 from pydantic import Field, model_validator
 
 from support.profiles.section import Section
+
+_TIME = re.compile(r"\d+ (millisecond|second|minute)s?")  # as the features write one
 
 
 class ChangedLimit(Section):
@@ -25,6 +28,12 @@ class ChangedLimit(Section):
             return given
         words = {str(key): str(value) for key, value in given.items() if key != "reason"}
         return {"words": words} | ({"reason": given["reason"]} if "reason" in given else {})
+
+    @model_validator(mode="after")
+    def _a_time_stays_a_time(self) -> ChangedLimit:
+        if wrong := [new for old, new in self.words.items() if _TIME.fullmatch(old) and not _TIME.fullmatch(new)]:
+            raise ValueError(f'{", ".join(map(repr, wrong))} is no time: write "60 seconds" or "2 minutes"')
+        return self
 
 
 class KnownDefect(Section):

@@ -12,6 +12,11 @@ from pydantic import BaseModel, ValidationError
 Place = tuple[int | str, ...]  # keys and names from the top of the file
 
 _MISSING, _UNKNOWN, _CHECKED, _VALUE = "missing", "extra_forbidden", "value_error", "value"
+# In the place of regular expressions and of a parser's words.
+_PLAINLY = {
+    "string_pattern_mismatch": "it is not written in the right form",
+    "date_from_datetime_parsing": "write a day as 2027-03-31",
+}
 
 
 def tell(error: ValidationError, model: type[BaseModel], above: str = "") -> list[str]:
@@ -60,14 +65,19 @@ def _sentence(kind: str, place: Place, message: str, model: type[BaseModel], abo
     where = ".".join(map(str, [above, *path] if above else path)) or "the profile"
     if kind == _UNKNOWN and section:
         if meant := _meant(place, model):
-            return f"{where} has no key {key!r}. Did you mean {meant!r}? There stands {_meaning(section, meant)}."
+            return (
+                f"{where} has no key {key!r}. Did you mean {meant!r}? What belongs there: {_meaning(section, meant)}."
+            )
         return f"{where} has no key {key!r}; it may have {', '.join(section.model_fields)}."
     if kind == _MISSING and section:
         return f"{where} lacks {key!r}: {_meaning(section, str(key))}."
     whole = ".".join(map(str, [above, *place] if above else place)) or "the profile"
     meaning = _meaning(section, str(key)) if section else ""
-    reason = message.removeprefix("Value error, ")
-    return f"{whole}: {reason[:1].lower()}{reason[1:]}{f'; there stands {meaning}' if meaning else ''}."
+    reason = _PLAINLY.get(kind, message.removeprefix("Value error, "))
+    if kind == "model_type" and (inner := _section_at(model, place)):
+        needed = [name for name, one in inner.model_fields.items() if one.is_required()]
+        reason = f"write it with keys, such as {{{', '.join(f'{name}: ...' for name in needed)}}}"
+    return f"{whole}: {reason[:1].lower()}{reason[1:]}{f'; what belongs there: {meaning}' if meaning else ''}."
 
 
 def _meaning(section: type[BaseModel], key: str) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
-from pydantic import Field, model_validator
+from pydantic import Field
 
 from support.profiles.differences import Allow, ChangedLimit, KnownDefect, Lacks
 from support.profiles.observer import Source
@@ -122,8 +122,9 @@ class Postgres(Workload):
 
     @property
     def services(self) -> Mapping[str, frozenset[int]]:
-        """The Services for writes and for reads."""
-        return {**super().services, **({self.followers: frozenset({self.port})} if self.followers else {})}
+        """The Services for writes and for reads; the first has its usual name unless the profile says another."""
+        writes = super().services or {f"{self.name}-rw" if self.cnpg else self.name: frozenset({self.port})}
+        return {**writes, **({self.followers: frozenset({self.port})} if self.followers else {})}
 
     @property
     def failover(self) -> Roles | None:
@@ -150,7 +151,7 @@ class Sentinel(Workload):
     """the name by which the Sentinels know the master"""
     quorum: int = Field(0, ge=0)
     """how many of them were agreed to be needed to call the master lost; 0: as many as they are set to"""
-    password: str = ""
+    password: str = Field("", pattern=r"^([^/]+/[^/]+)?$")
     """<secret>/<key> of the password of the Sentinels; empty: they want none"""
 
 
@@ -159,7 +160,7 @@ class Redis(Workload):
 
     port: int = Field(6379, ge=0, le=65535)
     """the port of every server"""
-    password: str = ""
+    password: str = Field("", pattern=r"^([^/]+/[^/]+)?$")
     """<secret>/<key> of its password; empty: it wants none"""
     sentinel: Sentinel | None = None
     """who watches it; without it nothing takes over, and nothing of it is promised"""
@@ -242,25 +243,6 @@ class Profile(Section):
     """what is never done elsewhere, each with the reason"""
     own: dict[str, Any] = {}
     """what only one system's promises need"""
-
-    @model_validator(mode="after")
-    def _names_are_unique(self) -> Profile:
-        named = [*self.workloads, *self.postgres, *self.redis, *self.web]
-        twice = sorted({name for name in named if named.count(name) > 1})
-        if twice:
-            raise ValueError(f"{', '.join(twice)} is the name of two entries")
-        for name, entry in self.entries.items():
-            if unknown := sorted(set(entry.reaches or ()) - set(self.entries)):
-                raise ValueError(f"{name} reaches {', '.join(unknown)}, which the profile does not name")
-        if unknown := sorted(set(self.fault_proxy.routes if self.fault_proxy else ()) - set(self.entries)):
-            raise ValueError(f"fault_proxy leads to {', '.join(unknown)}, which the profile does not name")
-        for name, site in self.web.items():
-            if unknown := sorted(set(site.workloads) - set(self.entries)):
-                raise ValueError(f"{name} is served by {', '.join(unknown)}, which the profile does not name")
-        for kind in {"postgres", "redis", "web"} & set(self.promises):
-            if not getattr(self, kind):
-                raise ValueError(f"promises names {kind}, but the profile has no section {kind}")
-        return self
 
     @property
     def entries(self) -> Mapping[str, Workload]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from pydantic import Field, model_validator
+from pydantic import Field, field_validator, model_validator
 
 from support.profiles.section import Section
 
@@ -38,19 +38,24 @@ class Web(Section):
     """A website as its customers reach it."""
 
     url: str = Field(pattern=r"^https?://[^/]+$")
-    """the address that customers use, such as http://shop.example.org; a name without a dot is a Service"""
+    """its public address without a path, such as http://shop.example.org; a name without a dot is a Service"""
     address: str = ""
-    """where that name leads; empty: to a machine of the cluster with a ready entrance"""
+    """where that name leads, such as a load balancer; empty: to a machine of the cluster with a ready entrance"""
     entrance: str = "projectcontour"
     """the namespace of the ingress controller, if it listens on the ports of the machines"""
     page: str = Field(default="/", pattern=r"^/")
-    """the page that customers look at"""
+    """the page that customers look at, such as /start"""
     contains: str = ""
     """words that this page has when it is the right one"""
     write: Write | None = None
     """how customers have something confirmed; without it nothing of that is promised"""
     workloads: list[str] = []
     """the names of the workloads that serve it, from the entrance inwards"""
+
+    @field_validator("url", mode="before")
+    @classmethod
+    def _as_a_browser_shows_it(cls, url: object) -> object:
+        return url.removesuffix("/") if isinstance(url, str) else url
 
     @property
     def scheme(self) -> str:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 
-from pydantic import Field, model_validator
+from pydantic import Field, field_validator, model_validator
 
 from support.profiles.section import Section
 
@@ -73,6 +74,20 @@ class Workload(Section):
     """the volume of each instance"""
     reaches: list[str] | None = None
     """the names of all entries that it may reach; everything else must be closed to it"""
+
+    @field_validator("health")
+    @classmethod
+    def _as_kubernetes_takes_it(cls, page: str) -> str:
+        return page and f"/{page.removeprefix('/')}"
+
+    @field_validator("service")
+    @classmethod
+    def _ports_are_numbers(cls, named: str | list[str]) -> str | list[str]:
+        if not all(
+            re.fullmatch(r"[^:]*(:\d+(, ?\d+)*)?", one) for one in ([named] if isinstance(named, str) else named)
+        ):
+            raise ValueError("ports are numbers")
+        return named
 
     @model_validator(mode="after")
     def _can_be_found(self) -> Workload:

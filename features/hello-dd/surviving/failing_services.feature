@@ -71,9 +71,9 @@ Feature: Failing and slow services
 
     @HD-261 @disruptive @needs.fault_proxy
     Scenario: Nobody notices a service that fails and works by turns
-      Engineers call this flapping. No two calls in a row fail, so the gateway must not give the service up.
+      Engineers call this flapping. No two calls in a row fail, so the gateway must go on calling the service.
 
-      When the price service fails every second call for 20 seconds
+      When the price service fails every other call for 20 seconds
       And 20 customers open the page of the product one after the other
       Then the right stock and price are shown
 

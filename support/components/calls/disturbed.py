@@ -19,7 +19,7 @@ _HELD_MS = 10_000  # milliseconds for which a call to a service that hangs is he
 # In the words of the proxy.
 _TROUBLES = {
     "fails": "kind=status,arg=500",
-    "fails every second call": "kind=status,arg=503,every=2",
+    "fails every other call": "kind=status,arg=503,every=2",
     "cannot be reached": "kind=status,arg=503",
     "hangs": f"kind=hang,arg={_HELD_MS}",
     "closes the connection": "kind=cut",

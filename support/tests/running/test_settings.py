@@ -94,10 +94,22 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("old", "new", "told"),
     [
-        ("namespace:", "namespce:", ["Did you mean 'namespace'? There stands the namespace of the system."]),
+        ("namespace:", "namespce:", ["Did you mean 'namespace'? What belongs there: the namespace of the system."]),
         ("    account: {", "    acount: {", ["postgres.orders has no key 'acount'. Did you mean 'account'?"]),
-        ("replicas: 3", "replicas: many", ["postgres.orders.replicas: this value does not fit; there stands how many"]),
-        ("patroni: {}", "patroni: {}\n    reaches: [oven]", ["orders reaches oven, which the profile does not name"]),
+        (
+            "replicas: 3",
+            "replicas: many",
+            ["postgres.orders.replicas: this value does not fit; what belongs there: how many"],
+        ),
+        ("patroni: {}", "patroni: {}\n    reaches: [oven]", ["postgres.orders.reaches: there is no 'oven'."]),
+        ("replicas: 3", "replicas: x\n    reaches: [order, oven]", ["3 mistakes", "Did you mean 'orders'?"]),
+        ("cluster:", "web: {orders: {url: x, workloads: [a]}}\ncluster:", ["two entries", "right form", "no 'a'"]),
+        ("cluster:", "redis: {a: {statefulset: a, password: open}}\ncluster:", ["redis.a.password", "<secret>/<key>"]),
+        ("cluster:", "limits: {PG-102: {30 seconds: 60 secnods, reason: a}}\ncluster:", ["'60 secnods' is no time"]),
+        ("cluster:", "expected: {PG-102: {until: 31.03.2027, reason: a}}\ncluster:", ["as 2027-03-31"]),
+        ("statefulset: orders-db", "cnpg: orders", ["such as {cluster: ...}"]),
+        ("service: orders-db", "service: orders-db:sql", ["ports are numbers"]),
+        ("promises: [postgres]", "promises: [{postgres: 1}]", ["promises"]),
         ("secret: orders-db-credentials/password, ", "", ["postgres.orders.account lacks 'secret': <secret>/<key>"]),
         ("promises: [postgres]", "own: {oven: 1}\npromises: [postgres]", ["reads 'oven'"]),
         ("promises: [postgres]", "promises: x\nquotas: {}", ["2 mistakes", "promises", "Did you mean 'quota'?"]),
@@ -119,6 +131,13 @@ def test_every_mistake_is_told_with_what_belongs_there(tmp_path: Path, old: str,
         load_profile(written(tmp_path, ORDERS.replace(old, new)))
     assert refusal.value.exit_code == ExitCode.USAGE
     assert [words for words in told if words not in str(refusal.value)] == []
+
+
+def test_what_can_mean_only_one_thing_is_understood() -> None:
+    assert model.Web(url="https://example.org/").host == "example.org"
+    assert model.Workload.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
+    operated = model.Postgres.model_validate({"cnpg": {"cluster": "orders"}, "account": {"secret": "a/b"}})
+    assert list(operated.services) == ["orders-rw"]
 
 
 def test_every_key_of_a_profile_is_read_by_something() -> None:

@@ -1,0 +1,45 @@
+"""Names by which the sections of a profile refer to each other.
+
+They are looked for in the file as it was read, so that they are told also when a section has other mistakes.
+"""
+
+from __future__ import annotations
+
+import difflib
+from collections.abc import Collection, Iterator
+from typing import Any
+
+# Folders of features that are named like a section of the profile: they are promised of each entry of that section.
+GENERAL = ("postgres", "redis", "web")
+
+
+def mistakes_in_names(body: Any) -> Iterator[str]:
+    """One sentence for each name that stands twice, and for each that leads nowhere."""
+    places = [(name, (kind, name)) for kind in ("workloads", "postgres", "redis") for name in words_at(body, kind)]
+    watched = [name for name in words_at(body, "redis") if words_at(body, "redis", name, "sentinel")]
+    entries = dict[str, tuple[str, ...]](places) | {f"{name} watcher": ("redis", name, "sentinel") for name in watched}
+    named = [*(name for name, _ in places), *words_at(body, "web")]
+    yield from (f"{name} is the name of two entries." for name in dict.fromkeys(named) if named.count(name) > 1)
+    for place in entries.values():
+        yield from unknown(body, (*place, "reaches"), entries)
+    for site in words_at(body, "web"):
+        yield from unknown(body, ("web", site, "workloads"), entries)
+    yield from unknown(body, ("fault_proxy", "routes"), entries)
+    for kind in words_at(body, "promises"):
+        if kind in GENERAL and not body.get(kind):
+            yield f"promises names {kind}, but the profile has no section {kind}."
+
+
+def unknown(body: Any, place: tuple[str, ...], known: Collection[str]) -> Iterator[str]:
+    """One sentence for each word in this place that is not known, with the one that it is close to."""
+    for word in words_at(body, *place):
+        if word not in known:
+            close = difflib.get_close_matches(word, known, n=1)
+            yield f"{'.'.join(place)}: there is no {word!r}.{f' Did you mean {close[0]!r}?' if close else ''}"
+
+
+def words_at(body: Any, *place: str) -> list[str]:
+    """The keys or items below these keys; none where something else stands."""
+    for key in place:
+        body = body.get(key) if isinstance(body, dict) else None
+    return list(map(str, body)) if isinstance(body, list | dict) else []
