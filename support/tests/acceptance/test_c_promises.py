@@ -22,8 +22,8 @@ pytestmark = pytest.mark.acceptance
 
 # One order for CI, so that two runs can be compared; everybody else gets another one each time.
 SEED = "2026"
-# One of each kind that takes a minute only: a switch inside the application, and a setting of the database.
-QUICK_PROOFS = ("JS-S-08", "JS-S-74")
+# A switch inside the application, which takes two restarts of it, and a setting of the database, which CI has time for.
+QUICK_PROOFS = (pytest.param("JS-S-08", marks=pytest.mark.whole), "JS-S-74")
 SHOP = {"name": "epic", "value": "jewelry-shop"}  # results of other systems say that these are not delivered
 
 
