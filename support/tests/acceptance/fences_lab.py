@@ -6,7 +6,9 @@ object: how many cells were tried, which were wrong, and what happened to connec
 
 from __future__ import annotations
 
+import ctypes
 import json
+import socket
 import subprocess
 import sys
 import time
@@ -28,6 +30,7 @@ _ADDRESSES = {
     for number, (name, machine) in enumerate(PODS.items())
 }
 _FOLLOWED_S = 8  # seconds of attempts while the fences are replaced as fast as the machine can
+_TCP_REPAIR = 19  # linux/tcp.h; a socket that is closed in this mode tells nobody
 
 
 def run(*lines: str) -> None:
@@ -169,6 +172,34 @@ def follow_while_replacing(first: Situation, second: Situation, denied: str, adm
     }  # fmt: skip
 
 
+def _socket_of(pod: str) -> socket.socket:
+    def make() -> socket.socket:
+        with Path("/run/netns", _home(pod)).open() as home:
+            ctypes.CDLL(None).setns(home.fileno(), 0)
+        return socket.socket()
+
+    with ThreadPoolExecutor(1) as pool:  # only this thread moves
+        return pool.submit(make).result()
+
+
+def connect_twice(*situations: Situation) -> list[bool]:
+    """Whether a stranger gets in, in each situation from the same port; both ends give up without a word."""
+    found = []
+    with _socket_of("a/server") as server:
+        server.bind((_ADDRESSES["a/server"], 0))
+        server.listen()
+        for situation in situations:
+            impose(situation)
+            client = _socket_of("b/stranger")
+            client.bind(("", 20000))  # below the ports that the kernel gives out
+            client.settimeout(0.7)  # seconds, as for every cell
+            found.append(client.connect_ex(server.getsockname()) == 0)
+            for end in (client, server.accept()[0]) if found[-1] else ():
+                end.setsockopt(socket.IPPROTO_TCP, _TCP_REPAIR, 1)
+                end.close()
+    return found
+
+
 def main() -> None:
     """Builds the lab and tries everything."""
     build()
@@ -187,6 +218,7 @@ def main() -> None:
     by_name = {situation.name: situation for situation in SITUATIONS}
     label, expressions = by_name["pods of the same namespace, by label, on one port"], by_name["labels by expressions"]
     found |= follow_while_replacing(label, expressions, "b/stranger > a/server:8080", "a/friend > a/server:8080")
+    found["from the same port"] = connect_twice(SITUATIONS[0], label)
     sys.stdout.write(json.dumps(found) + "\n")
 
 

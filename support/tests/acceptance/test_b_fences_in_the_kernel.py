@@ -39,3 +39,7 @@ def test_nobody_slips_through_while_the_fences_are_replaced(seen: dict[str, Any]
     assert seen["replaced"] > 20
     assert seen["denied"] > 50
     assert (seen["let in"], seen["kept out"]) == (0, 0)
+
+
+def test_a_connection_that_ended_in_silence_leaves_no_way_in(seen: dict[str, Any]) -> None:
+    assert seen["from the same port"] == [True, False]

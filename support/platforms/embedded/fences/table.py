@@ -22,10 +22,16 @@ TABLE = "inet holdfast_fences"
 # Packets of pods pass `forward`, or `input` when they are for the machine itself; what the machine itself sends to its
 # pods, the kubelet's probes among it, passes neither. Pods hang on interfaces called veth. Kube-proxy has put the pod's
 # address in the place of the Service's before. IPv6 is in no map and so is dropped.
+# Whoever opens a connection is judged, whatever the kernel remembers: one that ended in silence (a frozen server, a
+# lost machine) counts as established for days, and would let in the next one that comes from the same port.
 FRAME = f"""\
 table {TABLE} {{
     map sending {{ type ipv4_addr : verdict; }}
     map receiving {{ type ipv4_addr : verdict; }}
+    chain known {{
+        tcp flags & (syn | ack) == syn return
+        accept
+    }}
     chain landed {{
         oifname "veth*" goto received
         accept
@@ -40,13 +46,13 @@ table {TABLE} {{
     }}
     chain forward {{
         type filter hook forward priority filter; policy accept;
-        ct state established,related accept
+        ct state established,related jump known
         iifname "veth*" goto sent
         oifname "veth*" goto received
     }}
     chain input {{
         type filter hook input priority filter; policy accept;
-        ct state established,related accept
+        ct state established,related jump known
         iifname "veth*" goto sent
     }}
     chain forged {{
