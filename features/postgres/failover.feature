@@ -9,32 +9,44 @@ Feature: Automatic failover of a database
   Background:
     Given data is being saved in the database all the time
 
-  Rule: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
+  Rule: Data can be saved again soon after the loss of the leader
 
-    @PG-102 @PG-104 @PG-105 @critical @disruptive
+    @PG-102 @critical @disruptive
     Scenario Outline: Data can be saved again soon after the leading database <loss>
       When the leading database <loss>
       Then the database accepts new data again within 30 seconds
       And the database is complete again within 120 seconds
-      And the data that the database has confirmed is still there
-      And there was never more than one leading database
 
       Examples: Ways to lose the leader
         | loss                      |
         | crashes                   |
         | is killed without warning |
 
-    @PG-103 @PG-104 @critical @disruptive @needs.freezing
+    @PG-103 @critical @disruptive @needs.freezing
     Scenario: Another database takes over when the leader hangs
       When the leading database freezes for 60 seconds
       Then the database accepts new data again within 30 seconds
       And another database leads
       And the database is complete again within 120 seconds
-      And the data that the database has confirmed is still there
+
+  Rule: However long a takeover lasts, nothing confirmed is lost, and only one database leads
 
     @PG-104 @critical @disruptive
-    Scenario: Nothing confirmed is lost when the leader is lost and then every database is restarted
+    Scenario: Nothing confirmed is lost when the leading database is killed
       When the leading database is killed without warning
+      Then the database is complete again within 120 seconds
+      And the data that the database has confirmed is still there
+
+    @PG-104 @PG-105 @critical @disruptive @needs.freezing
+    Scenario: Only one database confirms writes when a leader that hung goes on
+      When the leading database freezes for 60 seconds
+      Then the database is complete again within 120 seconds
+      And the data that the database has confirmed is still there
+      And there was never more than one leading database
+
+    @PG-104 @critical @disruptive
+    Scenario: Nothing confirmed is lost when the leader crashes and then every database is restarted
+      When the leading database crashes
       Then the database is complete again within 120 seconds
       And the data that the database has confirmed is still there
       When every database is restarted
