@@ -1,12 +1,14 @@
 """Load from inside the cluster: vegeta in a Job of the suite's own, which tells its requests as a probe its attempts.
 
 Requests begin at a rate of their own, never in a closed loop. The Job ends by its own deadline and removes itself, also
-when the suite has died; its plan with the headers goes with it.
+when the suite has died; its plan with the headers goes with it. What one pod cannot make is split over several, whose
+requests are judged together, one by one.
 """
 
 from __future__ import annotations
 
 import json
+import math
 import secrets
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -29,6 +31,8 @@ _KEPT_S = 600  # seconds for which a finished Job stays readable before it remov
 # of its single requests (the observer's are), so it may be later than half a slot as long as demand comes evenly.
 _LATEST_S = 0.25
 _ANSWERED = 0.99  # share of the load that must be answered (contract: open-loop load with at least 99 % answered)
+_LOGGED = 35_000  # requests of one pod: a machine keeps 10 MiB of its log, and a line of it has up to 300 bytes
+_TOGETHER = 0.75  # share of its time in which all pods of a load must have made requests: each begins when it can
 _PARTS, _PROGRAM = "/opt/load", "/run/load"  # folders of a pod
 # A pod puts the program together, which is too large for one ConfigMap, and becomes it.
 _START = f"""
@@ -38,6 +42,7 @@ whole = b"".join(open(os.path.join({_PARTS!r}, name), "rb").read() for name in p
 program = os.open({_PROGRAM!r} + "/vegeta", os.O_WRONLY | os.O_CREAT, 0o700)
 with open(program, "wb") as file:
     file.write(zlib.decompress(whole))
+os.environ["LOAD_PLAN"] = os.environ["LOAD_PLAN_" + os.environ["JOB_COMPLETION_INDEX"]]
 os.execv({_PROGRAM!r} + "/vegeta", ["vegeta"])
 """
 
@@ -68,6 +73,11 @@ class LoadPlan:
         """How many it asks for altogether."""
         return self.rate * self.seconds - self.rate * self.grows // 2
 
+    def shares(self, most: int) -> list[int]:
+        """The rates of as few pods as can make it, when one makes `most` requests a second."""
+        pods = math.ceil(self.rate / max(1, min(most, _LOGGED // max(1, self.seconds))))
+        return [(self.rate + number) // pods for number in range(pods)]
+
 
 @dataclass(frozen=True, slots=True)
 class LoadResult:
@@ -75,6 +85,7 @@ class LoadResult:
 
     attempts: tuple[Attempt, ...]
     planned: int  # requests that the plan asked for
+    together: float = 1.0  # share of its time in which all its pods made requests
 
     @property
     def answered(self) -> float:
@@ -89,6 +100,8 @@ class LoadResult:
             return Verdict("invalid", f"the load itself was {late * 1000:.0f} ms late (99 %)")  # milliseconds
         if len(self.attempts) < _ANSWERED * self.planned:
             return Verdict("invalid", f"only {len(self.attempts)} of {self.planned} planned requests are accounted for")
+        if self.together < _TOGETHER:
+            return Verdict("invalid", f"the pods of the load ran together for only {self.together:.0%} of its time")
         if self.answered < _ANSWERED:
             return Verdict("broken", f"only {self.answered:.2%} of {self.planned} requests were answered")
         return Verdict("kept", f"{self.answered:.2%} of {self.planned} requests were answered")
@@ -96,9 +109,8 @@ class LoadResult:
 
 def together(results: Sequence[LoadResult]) -> LoadResult:
     """Several loads of the same time as one."""
-    return LoadResult(
-        tuple(attempt for one in results for attempt in one.attempts), sum(one.planned for one in results)
-    )
+    attempts = tuple(attempt for one in results for attempt in one.attempts)
+    return LoadResult(attempts, sum(one.planned for one in results), min((one.together for one in results), default=1))
 
 
 class LoadRun:
@@ -107,6 +119,7 @@ class LoadRun:
     def __init__(self, cluster: Cluster, plan: LoadPlan, generator: Generator, run: str) -> None:
         self._cluster, self.plan, self._generator, self._run = cluster, plan, generator, run
         self.name = f"load-{run}-{secrets.token_hex(3)}"  # 6 digits: loads of one run never share a name
+        self._rates = plan.shares(generator.source.load_per_pod)
 
     def start(self) -> None:
         """Makes the Job, and the plan that its pod waits for: never one without an owner. Raises ApiError."""
@@ -118,8 +131,8 @@ class LoadRun:
             raise
 
     def held_up(self) -> str:
-        """Why no request has been made yet; empty when there was one. Raises ApiError."""
-        if self.read().attempts:
+        """Why a pod has made no request yet; empty when each has. Raises ApiError."""
+        if len(self._by_pod()) == len(self._rates):
             return ""
         told = [not_started(pod.get("status", {})) for pod in self._pods()]
         return next(filter(None, told), "no request has been made yet")
@@ -131,7 +144,10 @@ class LoadRun:
 
     def read(self) -> LoadResult:
         """What has been written so far. Raises ApiError."""
-        return read_lines(self._lines(), self.plan)
+        found = self._by_pod()
+        begun = [min(one.planned for one in own) for own in found]
+        apart = (max(begun) - min(begun)) / self.plan.seconds if begun else 0.0
+        return LoadResult(tuple(one for own in found for one in own), self.plan.requests, max(0.0, 1 - apart))
 
     def remove(self) -> None:
         """Ends it and takes it away with what belongs to it; harmless when it has removed itself."""
@@ -141,9 +157,11 @@ class LoadRun:
     def _pods(self) -> Sequence[Json]:
         return self._cluster.list("pods", NAMESPACE, labels=f"job-name={self.name}")
 
-    def _lines(self) -> str:
+    def _by_pod(self) -> list[Sequence[Attempt]]:
+        """The requests of each pod that has made any."""
         started = [pod for pod in self._pods() if pod.get("status", {}).get("phase") not in (None, "Pending")]
-        return self._cluster.logs(NAMESPACE, started[0]["metadata"]["name"]) if started else ""
+        logs = (self._cluster.logs(NAMESPACE, pod["metadata"]["name"]) for pod in started)
+        return [own for log in logs if (own := read_lines(log, self.plan).attempts)]
 
     def _labels(self) -> Json:
         labels = {"holdfast.dev/role": ROLE, "holdfast.dev/run": self._run}
@@ -153,11 +171,11 @@ class LoadRun:
         """The plan as the generator reads it: in a Secret, because the headers carry a token."""
         plan = self.plan
         target = {"method": "GET", "url": plan.url, "header": {name: [value] for name, value in plan.headers.items()}}
-        told = {"target": target, "rate": plan.rate, "seconds": plan.seconds, "within": plan.within}
+        told = {"target": target, "seconds": plan.seconds, "within": plan.within}
         told |= {"grows": plan.grows, "holds": list(plan.holds)}
         owner = {"apiVersion": "batch/v1", "kind": "Job", "name": self.name, "uid": job}
         metadata = {"name": self.name, "namespace": NAMESPACE, "labels": self._labels(), "ownerReferences": [owner]}
-        data = {"LOAD_PLAN": json.dumps(told)}
+        data = {f"LOAD_PLAN_{number}": json.dumps({**told, "rate": rate}) for number, rate in enumerate(self._rates)}
         return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data}
 
     def _job(self) -> Json:
@@ -173,7 +191,9 @@ class LoadRun:
             "volumeMounts": [{"name": "parts", "mountPath": _PARTS}, {"name": "program", "mountPath": _PROGRAM}],
         }
         parts = {"sources": [{"configMap": {"name": name}} for name in self._generator.parts]}
+        spread = {"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "ScheduleAnyway"}
         pod = {
+            "topologySpreadConstraints": [{**spread, "labelSelector": {"matchLabels": self._labels()}}],
             "restartPolicy": "Never",
             "nodeSelector": dict(self._generator.machines),
             "volumes": [{"name": "parts", "projected": parts}, {"name": "program", "emptyDir": {}}],
@@ -189,6 +209,9 @@ class LoadRun:
             "kind": "Job",
             "metadata": {"name": self.name, "namespace": NAMESPACE, "labels": self._labels()},
             "spec": {
+                "completionMode": "Indexed",
+                "completions": len(self._rates),
+                "parallelism": len(self._rates),
                 "backoffLimit": 0,
                 "activeDeadlineSeconds": deadline,
                 "ttlSecondsAfterFinished": _KEPT_S,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pydantic import PositiveInt
+
 from support.profiles.section import Section
 
 OWN_IMAGE = "holdfast/observer:1"  # in the clusters that holdfast makes
@@ -15,6 +17,8 @@ class Source(Section):
     """an image with Python 3.11 or later and libpq; empty: `python:3.11`, or what `holdfast up` has brought"""
     pull_secret: str = ""
     """the Secret in the namespace `holdfast` that opens the registry of the image; empty: it is open to everybody"""
+    load_per_pod: PositiveInt = 500
+    """requests a second that one pod makes at most; more load is split over several"""
 
     def opening(self) -> dict[str, list[dict[str, str]]]:
         """The part of a pod's description that names this Secret; empty without one."""

@@ -104,7 +104,7 @@ def test_the_load_ends_by_itself_and_its_token_is_in_the_secret_only() -> None:
     assert job["spec"]["ttlSecondsAfterFinished"]
     assert job["spec"]["template"]["spec"]["securityContext"]["seccompProfile"] == {"type": "RuntimeDefault"}
     assert "Bearer x" not in json.dumps(job)
-    assert json.loads(secret["stringData"]["LOAD_PLAN"])["target"]["header"] == {"Authorization": ["Bearer x"]}
+    assert json.loads(secret["stringData"]["LOAD_PLAN_0"])["target"]["header"] == {"Authorization": ["Bearer x"]}
     # It goes with the Job from its first moment on, also when the suite dies at once.
     assert secret["metadata"]["ownerReferences"][0]["uid"] == job["metadata"]["uid"]
     assert fake.mutations == ["create jobs", "create secrets"]
@@ -135,8 +135,36 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
     assert (len(made.parts), made.machines) == (len(list(given.iterdir())), {"kubernetes.io/arch": "arm64"})
     assert len(made.parts) > 3
     start = loading._START.replace(loading._PARTS, str(given)).replace(loading._PROGRAM, str(tmp_path))
-    done = subprocess.run([sys.executable, "-c", start], env={"LOAD_PLAN": "all"}, capture_output=True, check=True)
+    plans = {"LOAD_PLAN_0": "none", "LOAD_PLAN_1": "all", "JOB_COMPLETION_INDEX": "1"}
+    done = subprocess.run([sys.executable, "-c", start], env=plans, capture_output=True, check=True)
     assert done.stdout == b"all\n"
+
+
+@pytest.mark.parametrize(
+    ("rate", "seconds", "shares"), [(500, 60, [500]), (1001, 60, [333, 334, 334]), (200, 240, [100, 100])]
+)
+def test_what_one_pod_can_neither_make_nor_log_is_split(rate: int, seconds: int, shares: list[int]) -> None:
+    assert replace(PLAN, rate=rate, seconds=seconds).shares(500) == shares
+
+
+@pytest.mark.parametrize(
+    ("begun", "said"), [([0, 0.1], "100.00% of 4"), ([0], "only 2 of 4"), ([0, 1], "together for only 50%")]
+)
+def test_the_requests_of_all_pods_are_judged_together(
+    monkeypatch: pytest.MonkeyPatch, begun: list[float], said: str
+) -> None:
+    def logs(_: str, name: str) -> str:
+        times = [dict.fromkeys(("planned", "start", "end"), float(name) + seq) for seq in range(2)]
+        return "\n".join(json.dumps({"seq": seq, "outcome": "ok", **one}) for seq, one in enumerate(times))
+
+    fake = FakeJobs()
+    monkeypatch.setattr(fake, "logs", logs, raising=False)
+    load = LoadRun(fake.as_cluster(), PLAN, replace(GENERATOR, source=Source(load_per_pod=1)), "r1")
+    for one in begun:
+        metadata = {"name": str(one), "labels": {"job-name": load.name}}
+        fake.put("pods", {"metadata": metadata, "status": {"phase": "Running"}}, "holdfast")
+    assert said in load.read().judge().reason
+    assert bool(load.held_up()) == (len(begun) == 1)
 
 
 def test_a_load_that_finds_no_room_says_so() -> None:
