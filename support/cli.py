@@ -114,7 +114,7 @@ def _test(options: argparse.Namespace) -> int:
 
     os.environ.pop(_NOTIFY, None)  # a secret: nobody else needs it
     how = (options.behave, options.nodes, options.jobs, options.seed)
-    return run.test(*how, notify=options.notify, failed=options.failed)
+    return run.test(*how, notify=options.notify, failed=options.failed, in_cluster=options.in_cluster)
 
 
 def _report(_: argparse.Namespace) -> int:
@@ -162,9 +162,10 @@ def _rights(options: argparse.Namespace) -> int:
     chosen, machines = [use for use in known if use in (rights.ALWAYS, *options.use)], True
     with contextlib.suppress(Refusal):  # a profile can be checked before there is any cluster
         machines = choice.chosen().platform.node_faults is not None
+    needed = []
     for profile in map(load_profile, profile_names() or [USUAL]):
-        uses = chosen if options.use else rights.uses_promised(profile, machines=machines)
-        sys.stdout.write(f"---\n{rights.manifest(profile, uses, options.user)}")
+        needed.append((profile, chosen if options.use else rights.uses_promised(profile, machines=machines)))
+    sys.stdout.write(f"---\n{rights.manifest(needed, options.user)}")
     return ExitCode.OK
 
 
@@ -276,6 +277,9 @@ def _parser() -> argparse.ArgumentParser:
     )
     test.add_argument("--seed", type=int, help="number that decides the order (default: one at random, printed)")
     test.add_argument("--failed", action="store_true", help="only what was red in the last run; its report shows both")
+    test.add_argument(
+        "--in-cluster", action="store_true", help="run as a Job in the cluster, under the account `suite`"
+    )
     test.add_argument(
         "--notify",
         type=_web_address,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 from collections.abc import Iterable
 from dataclasses import dataclass
 
@@ -20,6 +21,8 @@ from support.platforms.existing import EXISTING
 from support.profiles import Profile
 from support.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, Source
 from support.suite import FaultDesk
+
+IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +52,7 @@ def source_of_pods(profiles: Iterable[Profile], platform: Platform) -> Source:
         sentence = "The profiles say differently where the observer comes from, and there is only one of it."
         raise Refusal(sentence, "Let `observer` be the same in all of them.", ExitCode.USAGE)
     source, usual = named.pop(), PUBLIC_IMAGE if platform.name == EXISTING else OWN_IMAGE
-    return source.model_copy(update={"image": source.image or usual})
+    return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or usual})
 
 
 def install_observer(cluster: Cluster, source: Source, limits: Limits, run: str) -> Observer:

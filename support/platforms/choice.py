@@ -22,7 +22,7 @@ from support.profiles import USUAL, Profile, known_profiles, load_profile, profi
 _USUAL = "~/.kube/config"
 # Most pods have an account, CI's among them: that is no wish to test the cluster around it, so it must be asked for.
 _POD_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount/token")
-_WHY = "HOLDFAST_CHOSEN_BECAUSE"  # set for children: the choice has been made and said
+WHY = "HOLDFAST_CHOSEN_BECAUSE"  # set for children: the choice has been made and said
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +50,7 @@ class Choice:
             "HOLDFAST_PLATFORM": self.platform.name,
             "HOLDFAST_STATE": str(state_dir()),
             "HOLDFAST_CACHE": str(cache_dir()),
-            _WHY: self.why,
+            WHY: self.why,
         }
 
     def __str__(self) -> str:
@@ -66,7 +66,7 @@ class Choice:
 def settle(say: Callable[[str], object]) -> Choice:
     """The choice of this process and, from now on, of its children. It is said, unless a parent has done so."""
     choice = chosen()
-    if _WHY not in os.environ:
+    if WHY not in os.environ:
         say(str(choice))
         os.environ.update(choice.variables)
     return choice
@@ -114,7 +114,7 @@ def chosen(*, made: bool = False) -> Choice:
     elif wanted not in ("", platform.name):
         sentence = f"HOLDFAST_PLATFORM is {wanted}, but HOLDFAST_KUBECONFIG leads to another cluster ({server})."
         raise Refusal(sentence, "Unset one of them.", ExitCode.USAGE)
-    return Choice(profiles, files, context, server, platform, os.environ.get(_WHY) or why)
+    return Choice(profiles, files, context, server, platform, os.environ.get(WHY) or why)
 
 
 def own_platform() -> Platform:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import zlib
+from pathlib import Path
 
 from support.cluster import Cluster
 from support.observers.install import NAMESPACE
@@ -15,16 +16,21 @@ _PART = 1_000_000  # bytes; Kubernetes takes 1,048,576 in one ConfigMap
 _ARCHITECTURE = "kubernetes.io/arch"  # label of a machine: which programs it runs
 
 
+def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
+    """The program, and the architecture of the machines on which it runs. Raises Refusal when it cannot be built."""
+    from support.platforms.embedded import programs
+    from support.platforms.embedded.layout import Folders
+
+    architecture = str(cluster.list("nodes")[0]["metadata"]["labels"][_ARCHITECTURE])
+    return programs.build(programs.VEGETA, Folders.of_user(), steps, architecture), architecture
+
+
 def provide(cluster: Cluster, source: Source, steps: Steps) -> Generator:
     """Builds the program when a machine first needs it; `source` is where the pods come from that run it.
 
     Raises Refusal when it cannot be built, ApiError when the cluster does not take it.
     """
-    from support.platforms.embedded import programs
-    from support.platforms.embedded.layout import Folders
-
-    architecture = str(cluster.list("nodes")[0]["metadata"]["labels"][_ARCHITECTURE])
-    program = programs.build(programs.VEGETA, Folders.of_user(), steps, architecture)
+    program, architecture = built_for(cluster, steps)
     whole, parts = zlib.compress(program.read_bytes(), level=9), list[str]()
     for number, begin in enumerate(range(0, len(whole), _PART)):
         parts.append(f"load-generator-{number}")

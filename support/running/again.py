@@ -13,6 +13,7 @@ from support.evidence.labels import history_id_of
 from support.evidence.verdict import result_of
 
 ARGUMENTS = ("-D", "only_failed=yes")  # for behave, beside the folder of the run in HOLDFAST_RUN_DIR
+DONE = "done"  # for behave's -D: scenarios that this run has judged already in a pod that was lost, with commas
 
 
 def last_run() -> tuple[Path, set[str]]:
@@ -25,9 +26,10 @@ def last_run() -> tuple[Path, set[str]]:
     return results.parent, {one.folder for one in red}
 
 
-def leave_out_others(features: Iterable[Any], results: Path) -> None:
-    """Leaves out every scenario that was not red in the end in these results."""
-    red = red_results(results)
+def leave_out(features: Iterable[Any], userdata: Any, results: Path) -> None:
+    """Leaves out every scenario that is done and, with ARGUMENTS, that was not red in the end in these results."""
+    red = red_results(results) if userdata.getbool("only_failed") else None
+    done = userdata.get(DONE, "")
     for scenario in (one for feature in features for one in feature.walk_scenarios()):
-        if history_id_of(scenario) not in red:
+        if (done and history_id_of(scenario) in done) or (red is not None and history_id_of(scenario) not in red):
             scenario.mark_skipped()

@@ -85,8 +85,8 @@ def demand(cluster: Cluster, profile: Profile, chosen: Iterable[str]) -> None:
         )
 
 
-def manifest(profile: Profile, chosen: Iterable[str], user: str = "") -> str:
-    """The suite's namespace and roles with exactly the rights of these uses, as YAML for `kubectl apply`.
+def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "") -> str:
+    """The suite's namespace and roles with exactly the rights of these profiles and uses, as YAML for `kubectl apply`.
 
     They are given to `user`, or else to an account of the cluster made for the suite.
     """
@@ -96,7 +96,7 @@ def manifest(profile: Profile, chosen: Iterable[str], user: str = "") -> str:
     if not user:
         bodies.append({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": _metadata(_ACCOUNT, NAMESPACE)})
     by_place: dict[str | None, list[Right]] = {}
-    for right in rights_of(profile, [*chosen, _WELCOME]):
+    for right in dict.fromkeys(one for profile, chosen in needed for one in rights_of(profile, [*chosen, _WELCOME])):
         by_place.setdefault(right.namespace, []).append(right)
     for place, rights in by_place.items():
         bodies += _role(place, rights, subject)

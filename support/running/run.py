@@ -13,11 +13,11 @@ from behave.configuration import Configuration
 from support import interrupts, locks
 from support.components.quota.during_run import use_measured
 from support.errors import ExitCode, Refusal
-from support.evidence import places, report
+from support.evidence import junit, places, report
 from support.evidence.catalogue_page import write_page
 from support.evidence.labels import system_of
 from support.evidence.summary import post
-from support.evidence.verdict import Verdict
+from support.evidence.verdict import Verdict, last_told
 from support.paths import project_dir
 from support.platforms import choice, delivery, systems
 from support.profiles import USUAL, Profile, load_profile
@@ -30,15 +30,24 @@ from support.settings import settings_from
 _PARALLEL = "support.running.parallel:ParallelRunner"
 
 
-def test(arguments: Sequence[str], nodes: int, jobs: int, seed: int | None, *, notify: str, failed: bool) -> int:
+def test(
+    arguments: Sequence[str],
+    nodes: int,
+    jobs: int,
+    seed: int | None,
+    *,
+    notify: str,
+    failed: bool,
+    in_cluster: bool,
+) -> int:
     """Bring the platform up if needed, run behave with `arguments` in `jobs` processes, build the report.
 
     `failed`: only what was red in the last run, whose report is continued. Returns behave's exit code. The web address
-    `notify`, if any, is told the outcome, also of a run that cannot begin.
+    `notify`, if any, is told the outcome, also of a run that cannot begin. `in_cluster`: behave runs as a Job there.
     """
     steps = Steps()
     try:
-        code, run_dir = _test(arguments, nodes, jobs, seed, steps, failed=failed)
+        code, run_dir = _test(arguments, nodes, jobs, seed, steps, failed=failed, in_cluster=in_cluster)
     except Refusal as refusal:
         _notify(notify, f"The tests could not begin: {refusal}", steps)
         raise
@@ -51,7 +60,7 @@ test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of
 
 
 def _test(
-    arguments: Sequence[str], nodes: int, jobs: int, seed: int | None, steps: Steps, *, failed: bool
+    arguments: Sequence[str], nodes: int, jobs: int, seed: int | None, steps: Steps, *, failed: bool, in_cluster: bool
 ) -> tuple[int, Path]:
     """The exit code, and the folder of the run."""
     settings = settings_from()
@@ -67,7 +76,7 @@ def _test(
         environment |= {} if seed is None else {SEED_VARIABLE: str(seed)}
         words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *again.ARGUMENTS[: 2 * failed], *arguments]
         with use_measured(run_dir, where.connect, choice.settle_profiles(where)):
-            code = behave(words, environment)
+            code = _behave_in_cluster(words, environment, where, steps) if in_cluster else behave(words, environment)
     if any((run_dir / "results").glob("*-result.json")):  # a refused run has none
         code = _conclude(run_dir, code, steps)
     return code, run_dir
@@ -88,6 +97,18 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
     process = subprocess.Popen(command, cwd=project_dir(), env={**os.environ, **environment}, process_group=0)
     code, interrupted = interrupts.wait_for(process)
     return ExitCode.INTERRUPTED if interrupted else code
+
+
+def _behave_in_cluster(
+    arguments: Sequence[str], environment: dict[str, str], where: choice.Choice, steps: Steps
+) -> int:
+    from support.in_cluster import run  # few need it
+
+    code, config = run.behave(arguments, environment, where, steps), Configuration([*arguments])
+    if config.junit:
+        results = Path(environment[places.RUN_DIR_VARIABLE]) / "results"
+        junit.write(last_told(results), project_dir() / config.junit_directory / junit.FILE)
+    return code
 
 
 def report_again() -> int:

@@ -20,7 +20,7 @@ from support.evidence.places import results_dir
 from support.limits import Limits
 from support.paths import project_dir
 from support.platforms import choice
-from support.running.again import leave_out_others
+from support.running.again import leave_out
 from support.running.order import is_chosen
 from support.running.reading import Unreadable, read
 from support.running.tags import refuse_unknown, refuse_unknown_tags, tags_in
@@ -89,8 +89,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return self._try_out()
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
-        if self.config.userdata.getbool("only_failed"):
-            leave_out_others(self.features, results_dir())
+        leave_out(self.features, self.config.userdata, results_dir())
         reporters = self.config.reporters
         reporters[:] = [_OURS[type(one)](self.config) if type(one) in _OURS else one for one in reporters]
         return self.run_all()

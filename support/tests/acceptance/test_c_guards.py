@@ -227,7 +227,7 @@ def audit(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Audit]:
     """The lab, and the suite's account, with no right in other namespaces than those of the lab."""
     cluster = administrator()
     places = [Case("", "", kube={"namespace": name}) for name in (LAB, EMPTY)]
-    roles = [rights.manifest(profile(one), _USES) for one in places]
+    roles = [rights.manifest([(profile(one), _USES)]) for one in places]
     try:
         build(cluster, lambda: list(map(accounts.grant, roles)))
         config = accounts.kubeconfig_of(ACCOUNT, tmp_path_factory.mktemp("account"))

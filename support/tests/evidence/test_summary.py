@@ -72,7 +72,7 @@ def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.M
 
     monkeypatch.setattr(choice, "settle", refuse)
     with pytest.raises(Refusal):
-        run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False)
+        run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)
     assert Chat.told == ["The tests could not begin: No cluster answers. Start one."]
 
 

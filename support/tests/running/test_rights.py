@@ -116,7 +116,7 @@ def test_the_roles_give_exactly_what_is_asked_for() -> None:
         known = kind_of(right.kind)
         resource = f"{known.plural}/{right.subresource}" if right.subresource else known.plural
         asked.add((right.namespace, known.group, resource, right.verb, right.name))
-    assert set(granted(rights.manifest(PROFILE, rights.uses()))) == asked
+    assert set(granted(rights.manifest([(PROFILE, rights.uses())]))) == asked
     assert not any("*" in str(one) for one in asked), "no rule for everything"
 
 
@@ -132,7 +132,7 @@ def test_the_suite_may_whatever_it_gives_the_janitor(machines: bool) -> None:
     bodies = [*janitor._role(SYSTEM), *(janitor._looking_at_machines() if machines else [])]
     bodies += list(yaml.safe_load_all(janitor.WORKLOAD.manifest.read_text()))
     given = set(granted(yaml.safe_dump_all(bodies)))
-    own = set(granted(rights.manifest(PROFILE, ["look", "faults", *(["machines"] if machines else [])])))
+    own = set(granted(rights.manifest([(PROFILE, ["look", "faults", *(["machines"] if machines else [])])])))
     assert given
     assert given <= own
 
@@ -145,12 +145,12 @@ def test_nothing_is_asked_of_an_entrance_whose_address_is_known() -> None:
 
 
 def test_the_roles_go_to_an_account_of_their_own_or_to_somebody() -> None:
-    bodies = list(yaml.safe_load_all(rights.manifest(PROFILE, ["look"])))
+    bodies = list(yaml.safe_load_all(rights.manifest([(PROFILE, ["look"])])))
     assert [body["kind"] for body in bodies[:2]] == ["Namespace", "ServiceAccount"]
     given = [body["subjects"][0] for body in bodies if "subjects" in body]
     assert given
     assert all(one == {"kind": "ServiceAccount", "name": "suite", "namespace": OWN} for one in given)
-    bodies = list(yaml.safe_load_all(rights.manifest(PROFILE, ["look"], "carol")))
+    bodies = list(yaml.safe_load_all(rights.manifest([(PROFILE, ["look"])], "carol")))
     assert "ServiceAccount" not in {body["kind"] for body in bodies}
     assert {body["subjects"][0]["name"] for body in bodies if "subjects" in body} == {"carol"}
 

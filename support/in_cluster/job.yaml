@@ -1,0 +1,32 @@
+# The suite itself. Its pod waits for the code, and ends by itself when nobody asks for its results any more.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  namespace: holdfast
+  labels: &labels {holdfast.dev/role: suite, app.kubernetes.io/managed-by: holdfast}
+spec:
+  backoffLimit: 3  # pods that may be lost; more is no chance
+  ttlSecondsAfterFinished: 60  # time enough to see why it has ended
+  template:
+    metadata:
+      labels: *labels
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "false"}
+    spec:
+      serviceAccountName: suite
+      restartPolicy: Never
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 120  # to repair what the scenario has broken
+      nodeSelector: {kubernetes.io/os: linux}
+      securityContext:
+        {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
+      containers:
+        - name: suite
+          imagePullPolicy: IfNotPresent
+          workingDir: /suite
+          resources: {requests: {cpu: 200m, memory: 512Mi}, limits: {memory: 2Gi}}  # a process takes 200 MB
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          volumeMounts: [{name: suite, mountPath: /suite}]
+      volumes: [{name: suite, emptyDir: {}}]
