@@ -17,6 +17,8 @@ CONTOUR_MODULE = "github.com/projectcontour/contour"
 # A line for each answer is written by the shop's front already; the entrance tells of what it could not serve (5xx).
 _LOGGED = "\naccesslog-level: critical\n"
 _LOOKED_AT = {"initialDelaySeconds": 0, "periodSeconds": 1}
+# Ingress classes, the default one first. The second proves that no check depends on the name of a class.
+_CLASSES = ("contour", "public")
 
 
 def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, Any]]:
@@ -27,6 +29,14 @@ def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, A
             if document:
                 found = adapted(document)
                 yield beside(control_plane, found) if control_plane else found
+    for name in _CLASSES:
+        default = {"ingressclass.kubernetes.io/is-default-class": str(name == _CLASSES[0]).lower()}
+        yield {
+            "apiVersion": "networking.k8s.io/v1",
+            "kind": "IngressClass",
+            "metadata": {"name": name, "annotations": default},
+            "spec": {"controller": "projectcontour.io/ingress-controller"},
+        }
 
 
 def adapted(document: dict[str, Any]) -> dict[str, Any]:
@@ -46,6 +56,8 @@ def adapted(document: dict[str, Any]) -> dict[str, Any]:
         for container in [*pod.get("initContainers", []), *pod["containers"]]:
             name = "envoy" if "envoy" in container["image"] else "contour"
             container |= {"image": f"localhost/holdfast/{name}:1", "imagePullPolicy": "Never"}
+            if "serve" in container.get("args", ()):
+                container["args"].append(f"--ingress-class-name={','.join(_CLASSES)}")
             if "readinessProbe" in container:
                 container["readinessProbe"] |= _LOOKED_AT
             container["resources"] = {"requests": {"cpu": "10m", "memory": "30Mi"}}

@@ -35,7 +35,7 @@
   kind: live
   change: "three gateways more"
   must_fail: []
-  profile: support/tests/profiles/store-website.yaml
+  profile: support/tests/profiles/store-entrance.yaml
   steps:
     - patch: {kind: deployment, name: api-gateway, body: {spec: {replicas: 5}}}
   restart: [Deployment/api-gateway]
@@ -43,7 +43,7 @@
   kind: live
   change: "a helper stands first in each instance of the gateway"
   must_fail: []
-  profile: support/tests/profiles/store-website.yaml
+  profile: support/tests/profiles/store-entrance.yaml
   steps:
     - patch:
         kind: deployment
@@ -59,3 +59,9 @@
               command: [sh, -c, "trap 'exit 0' TERM; while true; do sleep 1 & wait; done"]
               securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
   restart: [Deployment/api-gateway]
+- id: WB-H-03
+  kind: live
+  change: "another ingress class"
+  must_fail: []
+  profile: support/tests/profiles/store-entrance.yaml
+  steps: [{patch: {kind: ingress, name: store, body: {spec: {ingressClassName: public}}}}]
