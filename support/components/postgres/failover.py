@@ -9,7 +9,7 @@ from typing import Self
 from support.components.incident import Figure, Incident, Judged, judge_after_end
 from support.components.leaders import refuse_loss
 from support.components.postgres.cluster import ClusterView
-from support.components.postgres.settings import FailoverSettings
+from support.components.postgres.settings import PAUSED, FailoverSettings
 from support.components.traffic import DIRECT
 from support.components.workloads.workloads import Pod
 from support.faults.base import Injection
@@ -17,7 +17,7 @@ from support.observers import bars
 from support.observers.attempts import Attempt
 from support.observers.downtime import Downtime, Moment
 from support.observers.verdicts import Measurement, Verdict
-from support.waiting import Deadline, Unknown
+from support.waiting import Broken, Deadline, Unknown
 from support.world import World
 
 _LOST_COPY = "B5"  # the bar of an incident in which writes wait for a copy
@@ -41,8 +41,13 @@ class Failover(Incident):
 
     @classmethod
     def begin(cls, world: World) -> Self:
-        """Before the fault, with enough writes confirmed. Raises Unknown when nobody leads."""
+        """Before the fault, with enough writes confirmed. Raises Unknown when nobody leads.
+
+        Raises Broken while the failover is paused: nobody would even start again what has crashed.
+        """
         system = world.installation
+        if system.database.manager.timing(system.database.view(Deadline(_LOOK_S)).settings, system.clients()).paused:
+            raise Broken(f"The database would not come back by itself, so nothing was stopped.\nSeen:      {PAUSED}")
         refuse_loss(world, system.database)
         world.traffic.warm_up(world.suite.limits.warm_up)
         view = system.database.view(Deadline(_LOOK_S))
@@ -58,7 +63,7 @@ class Failover(Incident):
 
     def blame(self, limit: float) -> list[str]:
         """The settings that make the interruption longer than promised, if there are such."""
-        if self.bar.id not in _NO_LEASE_ALONE or self.settings.paused:
+        if self.bar.id not in _NO_LEASE_ALONE:
             return [*self.causes, *self.settings.blame(limit)]
         cause = self.bar.cause(limit)
         return [*self.causes] or ([cause] if cause else [])
@@ -81,7 +86,7 @@ class Failover(Incident):
         found, sales, direct = self.blame(limit), seen.bounds, self.measure(DIRECT).bounds
         if self.bar.id == _LOST_COPY:
             found.append("writes wait for a copy that is gone")
-        elif self.bar.seconds < self.injection.fault.seconds <= direct.lower and not self.settings.paused:
+        elif self.bar.seconds < self.injection.fault.seconds <= direct.lower:
             found.insert(0, "nobody took over as long as the failure lasted")
         if late_although_writable(sales, direct, limit):
             writable = direct.worst.back if direct.worst else self.fault

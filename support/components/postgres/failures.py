@@ -168,8 +168,7 @@ def ask_for_handover(world: World) -> Failover:
     incident, database = Failover.begin(world), world.installation.database
     incident.planned = True
     synchronous = database.sync_follower()
-    # A paused supervisor obeys whoever names a successor: that is no change that it could make by itself.
-    named = synchronous in {pod.name for pod in database.ready_pods()} and not incident.settings.paused
+    named = synchronous in {pod.name for pod in database.ready_pods()}
     fault = database.manager.handover(incident.leader, synchronous if named else "", awaited=False)
     # Patroni tells the copies of the new leader. Under an operator they find it by asking again.
     retry = float(database.sql.value(incident.leader.ip, _RETRY)) if synchronous and database.entry.cnpg else 0.0

@@ -16,6 +16,8 @@ Figure = tuple[str, str]  # name and value
 MODE = "synchronous_mode"  # whether a copy must have each write; every manager's settings have it, and `pause`
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
+PAUSED = "nobody may take over: the failover is paused"
+
 
 @dataclass(frozen=True, slots=True)
 class FailoverSettings:
@@ -52,7 +54,7 @@ class FailoverSettings:
     def blame(self, limit: float) -> list[str]:
         """The setting that makes takeover slower than promised, or impossible, if there is one."""
         if self.paused:
-            return ["nobody may take over: the failover is paused"]
+            return [PAUSED]
         if self.takeover().seconds <= limit:
             return []
         return [f"lease of {self.lease:g} s makes takeover slower than {limit:g} s"]

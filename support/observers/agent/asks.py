@@ -65,7 +65,7 @@ async def _sql(question: Mapping[str, Any], within: float) -> Answer:
     try:
         connection = await Connection.open(account, within * _CONNECT_SHARE, within)
     except (psycopg.Error, OSError) as error:
-        return {"error": f"not connected: {str(error).strip() or 'time is over'}", "sqlstate": _state(error)}
+        return {"error": f"not connected: {' '.join(str(error).split()) or 'time is over'}", "sqlstate": _state(error)}
     try:
         columns, rows = await connection.ask(str(question["statement"]), question.get("params", []), end - now())
     except (psycopg.Error, Late) as error:

@@ -114,6 +114,12 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     leaders.refuse_loss(world, database)
 
 
+def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
+    world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
+    with pytest.raises(AssertionError, match=r"(?s)nothing was stopped.*the failover is paused"):
+        failures.lose_leader(world, "killed")
+
+
 def _asynchronous(ask: Any) -> Any:
     def answer(*question: Any, **words: Any) -> Any:
         told = ask(*question, **words)

@@ -343,7 +343,7 @@
   kind: live
   change: "database cluster configuration pause=true: nobody takes over"
   must_fail: [JS-511]
-  named_cause: "no member confirmed writes again"
+  named_cause: "the failover is paused"
   origin: own
   steps: [{database_config: {pause: true}}]
 # Instances that are going, and replacements that are only coming, are sent customers.
