@@ -22,6 +22,7 @@ from typing import Any
 PROJECT, RUN = "project", "run"  # folders: of the checkout, and of what the run writes
 _ORDER, _OUTPUT, _CODE, _ASKED, _LEAVING = map(Path, ("order", "output", "code", "asked", "leaving"))
 _FORGOTTEN_S = 120.0  # seconds without a question after which nobody waits for the results: it is asked every two
+_UNUSED_S = 600.0  # the same before a run has begun: its packages may have to be fetched first
 _LOOK_S = 0.2  # seconds between two looks at the files above
 
 
@@ -83,11 +84,9 @@ def _live() -> int:
     """Runs what is ordered, as long as somebody asks. Not 0 when the pod has to go: then its Job makes another."""
     signal.signal(signal.SIGTERM, lambda *_: _LEAVING.touch())
     child = None
-    while not _LEAVING.exists() and (child is None or time.time() - _ASKED.stat().st_mtime < _FORGOTTEN_S):
+    while not _LEAVING.exists() and time.time() - _ASKED.stat().st_mtime < (_FORGOTTEN_S if child else _UNUSED_S):
         if child is None and _ORDER.exists():
             child = _start(*json.loads(_ORDER.read_text()))
-        elif child is None and time.time() - _ASKED.stat().st_mtime > 5 * _FORGOTTEN_S:  # packages are fetched first
-            break
         elif child and child.poll() is not None and not _CODE.exists():
             if child.returncode < 0:  # killed, as for want of memory
                 return 1

@@ -171,7 +171,9 @@ class _Run:
     def _keep(self, file: Path, content: bytes) -> None:
         if file.name.endswith("-result.json") and not file.exists():
             self.done.add(json.loads(content).get("historyId", ""))
-        file.write_bytes(content)
+        unfinished = file.with_name(".unfinished")  # a result is there whole or not at all
+        unfinished.write_bytes(content)
+        unfinished.replace(file)
 
     def _await_repair(self) -> None:
         """What the lost pod had broken must not count against the system. What stays broken, the scenarios tell."""

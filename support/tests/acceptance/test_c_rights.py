@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
 from support.cluster import Cluster
 from support.errors import ExitCode
+from support.evidence import places
+from support.evidence.verdict import Result, read_results
+from support.running.conclusion import scenarios_by_promise
+from support.settings import new_run
 from support.tests.acceptance import accounts
 from support.tests.acceptance.accounts import Audit
-from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused
+from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused, within
 
 pytestmark = pytest.mark.acceptance
 
@@ -38,10 +43,27 @@ def test_what_breaks_nothing_needs_the_first_part_only(run: Run, config: Path) -
         accounts.grant(run(HOLDFAST, "rights").text)
 
 
-def test_a_run_gets_along_with_them(run: Run, config: Path) -> None:
+@pytest.mark.usefixtures("config")
+def test_a_run_in_the_cluster_gets_along_with_them_and_outlives_its_pod(run: Run) -> None:
     """Losses of instances with all that is needed to mend them, and strangers."""
-    ran = run(BEHAVE, "--tags", "@JS-1152 or @JS-903", env={"HOLDFAST_KUBECONFIG": str(config)})
+    cluster, own = accounts.administrator(), "holdfast.dev/role=suite"
+
+    def results() -> list[Result]:
+        folders = (places.reports_dir() / "runs").glob(f"*-{name}/results")
+        return [one for folder in folders for one in read_results(folder)]
+
+    name, words = new_run(), ["test", "--in-cluster", "--tags", "@JS-1152 or @JS-903"]
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(run, HOLDFAST, *words, env={"HOLDFAST_RUN": name})
+        within(600, lambda: running.done() or bool(results()))  # seconds: the load generator may have to be built
+        for pod in cluster.list("pods", "holdfast", own):
+            cluster.delete("pods", pod["metadata"]["name"], "holdfast")
+        ran = running.result()
     assert ran.code == 0, ran.text
+    assert "is lost" in ran.text
+    written = scenarios_by_promise()
+    assert [one.status for one in results()] == ["passed"] * len(written["JS-1152"] + written["JS-903"])
+    assert not cluster.list("jobs", "holdfast", own)
 
 
 def test_a_right_that_is_missing_stops_the_run_before_it_begins(run: Run, config: Path) -> None:
