@@ -186,14 +186,13 @@ class Saboteur:
         self._kubectl(*place, "rollout", "status", workload, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
 
     def remove(self, sabotage: Sabotage) -> None:
-        """Restore the system: settings are put back, everything else is delivered anew."""
-        with self.steps.step(f"taking back {sabotage.id}", usually_s=30 if self._is_setting(sabotage) else 70):
+        """Put settings back; after any other change the system is removed. A delivery then makes it whole."""
+        with self.steps.step(f"taking back {sabotage.id}", usually_s=30):
             delivery.restore_sizes(self.platform)
             if self._is_setting(sabotage) and self._put_back(sabotage):
                 delivery.unmark(self.system, self.platform)
             else:
                 delivery.remove(self.system, self.platform)
-            delivery.deliver(self.system, self.platform, self.steps)
 
     @staticmethod
     def _is_setting(sabotage: Sabotage) -> bool:

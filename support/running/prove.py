@@ -111,7 +111,10 @@ def prove(wanted: Sequence[str], selection: Sequence[str] = (), home: Path = sys
         platform.up(len(platform.status().nodes) or 3, lambda: delivery.archives(needed, platform, steps))
         for system, group in groupby(chosen, key=lambda one: one[0]):
             with delivery.only_awake(system, platform, steps):
-                proved += [_prove(tried, Saboteur(system, platform, steps), selection) for _, tried in group]
+                try:
+                    proved += [_prove(tried, Saboteur(system, platform, steps), selection) for _, tried in group]
+                finally:
+                    delivery.deliver(system, platform, steps)
     return ExitCode.OK if all(proved) else ExitCode.PROMISE_BROKEN
 
 
@@ -148,7 +151,8 @@ def runs(chosen: Iterable[tuple[systems.System, Sabotage]]) -> list[tuple[system
 def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[str]) -> bool:
     system, platform, steps = saboteur.system, saboteur.platform, saboteur.steps
     sabotage = together(tried)
-    delivery.deliver(system, platform, steps)
+    if not sabotage.overlays:  # which are delivered in its place
+        delivery.deliver(system, platform, steps)
     promises = [promise for promise in sabotage.must_fail if promise in scenarios_by_promise()]
     if sabotage.must_fail and not promises:
         steps.say(f"{sabotage.id}: none of {', '.join(sabotage.must_fail)} is checked by a feature yet")

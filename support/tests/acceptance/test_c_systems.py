@@ -61,6 +61,7 @@ def test_a_variant_takes_the_place_of_the_system_and_gives_it_back(platform: Pla
     assert _sizes(platform, "two-rooms-b") == {"b-hall": 2, "b-cellar": 1}
     assert _sizes(platform) == {}
     saboteur.remove(harmless)
+    delivery.deliver(ROOMS, platform, Steps())
     assert (_sizes(platform, "two-rooms-b"), _sizes(platform)) == ({}, {"hall": 2, "cellar": 1})
 
 
@@ -74,6 +75,7 @@ def test_a_switch_is_read_and_turned_off(platform: Platform) -> None:
     saboteur.apply(dark)
     assert switch() == "dark"
     saboteur.remove(dark)
+    delivery.deliver(ROOMS, platform, Steps())
     assert switch() == ""
 
 

@@ -1,2 +1,9 @@
 # Beside the usual settings: with these every promise is kept.
-bootstrap: {dcs: {ttl: 20, loop_wait: 2, retry_timeout: 8, synchronous_mode: true, postgresql: {use_pg_rewind: true}}}
+bootstrap:
+  dcs:
+    ttl: 20
+    loop_wait: 2
+    retry_timeout: 8
+    synchronous_mode: true
+    postgresql:
+      parameters: {wal_sender_timeout: 5s, wal_receiver_timeout: 5s, wal_receiver_status_interval: 1s, wal_retrieve_retry_interval: 1s}
