@@ -29,7 +29,7 @@ Feature: Automatic failover of a database
       And another database leads
       And the database is complete again within 120 seconds
 
-  Rule: However long a takeover lasts, nothing confirmed is lost, and only one database leads
+  Rule: Also after a slow takeover nothing confirmed is lost, and only one database leads
 
     @PG-104 @critical @disruptive
     Scenario: Nothing confirmed is lost when the leading database is killed
@@ -38,7 +38,7 @@ Feature: Automatic failover of a database
       And the data that the database has confirmed is still there
 
     @PG-104 @PG-105 @critical @disruptive @needs.freezing
-    Scenario: Only one database confirms writes when a leader that hung goes on
+    Scenario: Only one database leads when a leader that hung goes on
       When the leading database freezes for 60 seconds
       Then the database is complete again within 120 seconds
       And the data that the database has confirmed is still there

@@ -35,7 +35,7 @@ Feature: Automatic failover of a cache
       Then another cache server leads within 30 seconds
       And the cache accepts new data again within 30 seconds
 
-  Rule: However long a takeover lasts, nothing confirmed is lost
+  Rule: Also after a slow takeover nothing confirmed is lost
 
     @RD-104 @critical @disruptive
     Scenario Outline: Nothing confirmed is lost when the leading cache server <loss>

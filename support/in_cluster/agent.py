@@ -23,6 +23,7 @@ PROJECT, RUN = "project", "run"  # folders: of the checkout, and of what the run
 _ORDER, _OUTPUT, _CODE, _ASKED, _LEAVING = map(Path, ("order", "output", "code", "asked", "leaving"))
 _FORGOTTEN_S = 120.0  # seconds without a question after which nobody waits for the results: it is asked every two
 _UNUSED_S = 600.0  # the same before a run has begun: its packages may have to be fetched first
+_AT_ONCE = 2_000_000  # bytes of one answer: ten seconds on a slow line
 _LOOK_S = 0.2  # seconds between two looks at the files above
 
 
@@ -59,9 +60,11 @@ def news(read: int, known: dict[str, int]) -> dict[str, Any]:
     Nothing once the pod has to go: a scenario that is ended for this says nothing of its promise.
     """
     code = int(_CODE.read_text()) if _CODE.exists() else None  # first: by then everything is written
-    files = {}
-    for file in Path(RUN, "results").glob("[!.]*"):
-        changed = file.stat().st_mtime_ns
+    files: dict[str, Any] = {}
+    for changed, file in sorted((one.stat().st_mtime_ns, one) for one in Path(RUN, "results").glob("[!.]*")):
+        if sum(len(text) for _, text in files.values()) > _AT_ONCE:
+            code = None  # there is more to ask for
+            break
         if known.get(file.name) != changed and _is_whole(file, content := file.read_bytes()):
             files[file.name] = [changed, base64.b64encode(content).decode()]
     output = _OUTPUT.read_bytes()[read:] if _OUTPUT.exists() else b""

@@ -18,21 +18,25 @@ PACKAGES = "packages"  # their folder in the archive
 
 
 def packed(contents: Mapping[str, Path | str]) -> bytes:
-    """An archive of files, folders and texts under these names."""
-
-    def wanted(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
-        return None if entry.name.endswith(("/__pycache__", "/tests")) else entry
-
+    """An archive of files, folders and texts under these names; without hidden files, which may hold secrets."""
     whole = io.BytesIO()
     with tarfile.open(fileobj=whole, mode="w:gz", compresslevel=1, dereference=True) as archive:  # the quickest
         for name, content in contents.items():
             if isinstance(content, Path):
-                archive.add(content, name, filter=wanted)
+                _add(archive, name, content)
             else:
                 entry = tarfile.TarInfo(name)
                 entry.size = len(content.encode())
                 archive.addfile(entry, io.BytesIO(content.encode()))
     return whole.getvalue()
+
+
+def _add(archive: tarfile.TarFile, name: str, path: Path) -> None:
+    if path.is_file():
+        archive.add(path, name)
+    for one in path.iterdir() if path.is_dir() else ():
+        if not one.name.startswith(".") and one.name != "__pycache__":
+            _add(archive, f"{name}/{one.name}", one)
 
 
 def packages(python: str, platform: str) -> bytes:

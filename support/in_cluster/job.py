@@ -62,8 +62,8 @@ class Job:
         code = {"name": _AGENT, "value": (here / "agent.py").read_text(encoding="utf-8")}
         pod["containers"][0] |= {"image": source.image, "command": _PYTHON, "env": [code]}
         pod |= source.opening()
+        self.cluster.create("jobs", body, NAMESPACE)
         try:
-            self.cluster.create("jobs", body, NAMESPACE)
             yield
         finally:
             with contextlib.suppress(ApiError):  # then it ends by itself

@@ -6,6 +6,7 @@ metadata:
   labels: &labels {holdfast.dev/role: suite, app.kubernetes.io/managed-by: holdfast}
 spec:
   backoffLimit: 3  # pods that may be lost; more is no chance
+  activeDeadlineSeconds: 43200  # twelve hours, longer than any run: a pod that never starts cannot end by itself
   ttlSecondsAfterFinished: 60  # time enough to see why it has ended
   template:
     metadata:

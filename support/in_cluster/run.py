@@ -32,7 +32,7 @@ from support.platforms import choice, load_generator
 from support.platforms.existing import EXISTING
 from support.profiles import Profile
 from support.progress import Steps
-from support.running.again import DONE
+from support.running.again import DONE, RED_STEP
 from support.running.order import SEED_VARIABLE, seed_from
 from support.settings import new_run, settings_from
 from support.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
@@ -55,11 +55,13 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
     job = Job(cluster, f"suite-{environment['HOLDFAST_RUN']}")
     variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP") if name in os.environ}
     variables |= {SEED_VARIABLE: str(seed_from()), IMAGE_VARIABLE: source.image, **environment}
-    words = [word.removeprefix(f"{project_dir()}/") for word in arguments]
+    words = [word.removeprefix(f"{project_dir()}/") for word in arguments] + [f"--junit-directory={HOME}"]
     run = _Run(job, profiles, words, variables, Path(environment[RUN_DIR_VARIABLE]) / "results", steps)
     try:
         with interrupts.handled_by(interrupts.raised), job.running(source):
             return run.to_its_end()
+    except KeyboardInterrupt:
+        return ExitCode.INTERRUPTED
     except (ApiError, Refusal) as error:  # what has come back until then is still reported
         steps.say(f"The run in the cluster cannot go on: {error}")
         return getattr(error, "exit_code", ExitCode.PLATFORM_FAILED)
@@ -78,6 +80,7 @@ class _Run:
     steps: Steps
     lost: list[str] = field(default_factory=list)  # pods
     done: set[str] = field(default_factory=set)  # scenarios whose results have come back
+    red: dict[str, str] = field(default_factory=dict)  # notes of red steps, by the names of their files
     signals: int = 0
 
     def to_its_end(self) -> int:
@@ -115,8 +118,11 @@ class _Run:
         """The checkout, profiles, results so far and the load generator. No credentials: the pod has its own."""
         cluster = self.job.cluster
         contents: dict[str, Path | str] = {f"{PROJECT}/{name}": project_dir() / name for name in _CHECKOUT}
-        contents |= {f"profiles{name}": Path(name) for name in self.profiles if Path(name).is_absolute()}
+        contents |= {
+            f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()
+        }
         contents |= {f"{RUN}/results/{file.name}": file for file in self.results.glob("*-result.json")}
+        contents |= {f"{RUN}/results/{name}": words for name, words in self.red.items()}
         if any(profile.web for profile in self.profiles.values()):
             program, _ = load_generator.built_for(cluster, self.steps)
             contents[f"cache/{program.relative_to(cache_dir())}"] = program
@@ -129,7 +135,9 @@ class _Run:
         return archives.packed({**contents, "kubeconfig": json.dumps(kubeconfig)})
 
     def _places(self) -> dict[str, str]:
-        profiles = (f"{HOME}/profiles{name}" if Path(name).is_absolute() else name for name in self.profiles)
+        profiles = (
+            f"{HOME}/profiles{os.path.normpath(name)}" if Path(name).is_absolute() else name for name in self.profiles
+        )
         return {
             "HOME": HOME,
             "TMPDIR": HOME,
@@ -150,6 +158,9 @@ class _Run:
             while not patience.over:
                 SYSTEM_CLOCK.sleep(_EVERY_S)
                 with contextlib.suppress(ApiError):  # the run goes on while the line to it is down
+                    if passed_on < self.signals:
+                        self.job.ask(pod, "stop")
+                        passed_on += 1
                     if pod not in self.job.living() or not (news := self.job.ask(pod, "news", read=read, known=known)):
                         return None
                     read += sys.stdout.buffer.write(base64.b64decode(news["output"]))
@@ -160,15 +171,17 @@ class _Run:
                     if news["code"] is not None:
                         return int(news["code"])
                     patience = Deadline(_SILENT_S)
-                    if passed_on < self.signals:
-                        self.job.ask(pod, "stop")
-                        passed_on += 1
         return None
 
     def _note_signal(self, *_: object) -> None:
         self.signals += 1
+        if self.signals > 2:  # the pod does not hear the first two; it ends with its Job
+            raise KeyboardInterrupt
 
     def _keep(self, file: Path, content: bytes) -> None:
+        if file.suffix == RED_STEP:
+            self.red[file.name] = content.decode(errors="replace")
+            return
         if file.name.endswith("-result.json") and not file.exists():
             self.done.add(json.loads(content).get("historyId", ""))
         unfinished = file.with_name(".unfinished")  # a result is there whole or not at all

@@ -32,7 +32,7 @@ _KEPT_S = 600  # seconds for which a finished Job stays readable before it remov
 _LATEST_S = 0.25
 _ANSWERED = 0.99  # share of the load that must be answered (contract: open-loop load with at least 99 % answered)
 _LOGGED = 35_000  # requests of one pod: a machine keeps 10 MiB of its log, and a line of it has up to 300 bytes
-_TOGETHER = 0.75  # share of its time in which all pods of a load must have made requests: each begins when it can
+_TOGETHER = 0.75  # share of its peak in which all pods of a load must have made requests: each begins when it can
 _PARTS, _PROGRAM = "/opt/load", "/run/load"  # folders of a pod
 # A pod puts the program together, which is too large for one ConfigMap, and becomes it.
 _START = f"""
@@ -85,7 +85,7 @@ class LoadResult:
 
     attempts: tuple[Attempt, ...]
     planned: int  # requests that the plan asked for
-    together: float = 1.0  # share of its time in which all its pods made requests
+    together: float = 1.0  # share of its peak in which all its pods made requests
 
     @property
     def answered(self) -> float:
@@ -101,7 +101,7 @@ class LoadResult:
         if len(self.attempts) < _ANSWERED * self.planned:
             return Verdict("invalid", f"only {len(self.attempts)} of {self.planned} planned requests are accounted for")
         if self.together < _TOGETHER:
-            return Verdict("invalid", f"the pods of the load ran together for only {self.together:.0%} of its time")
+            return Verdict("invalid", f"the pods of the load ran together for only {self.together:.0%} of its peak")
         if self.answered < _ANSWERED:
             return Verdict("broken", f"only {self.answered:.2%} of {self.planned} requests were answered")
         return Verdict("kept", f"{self.answered:.2%} of {self.planned} requests were answered")
@@ -146,7 +146,7 @@ class LoadRun:
         """What has been written so far. Raises ApiError."""
         found = self._by_pod()
         begun = [min(one.planned for one in own) for own in found]
-        apart = (max(begun) - min(begun)) / self.plan.seconds if begun else 0.0
+        apart = (max(begun) - min(begun)) / max(1, self.plan.seconds - self.plan.grows) if begun else 0.0
         return LoadResult(tuple(one for own in found for one in own), self.plan.requests, max(0.0, 1 - apart))
 
     def remove(self) -> None:

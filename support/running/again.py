@@ -10,10 +10,14 @@ from support.errors import ExitCode, Refusal
 from support.evidence import report
 from support.evidence.attempts import red_results
 from support.evidence.labels import history_id_of
+from support.evidence.lost import report_lost
+from support.evidence.places import results_dir
+from support.evidence.redaction import redact
 from support.evidence.verdict import result_of
 
 ARGUMENTS = ("-D", "only_failed=yes")  # for behave, beside the folder of the run in HOLDFAST_RUN_DIR
 DONE = "done"  # for behave's -D: scenarios that this run has judged already in a pod that was lost, with commas
+RED_STEP = ".red"  # ends the name of a file beside the results
 
 
 def last_run() -> tuple[Path, set[str]]:
@@ -26,10 +30,25 @@ def last_run() -> tuple[Path, set[str]]:
     return results.parent, {one.folder for one in red}
 
 
-def leave_out(features: Iterable[Any], userdata: Any, results: Path) -> None:
-    """Leaves out every scenario that is done and, with ARGUMENTS, that was not red in the end in these results."""
-    red = red_results(results) if userdata.getbool("only_failed") else None
-    done = userdata.get(DONE, "")
+def note_red_step(config: Any, scenario: Any, step: Any) -> None:
+    """In a pod, writes down at once that a step was red: its result comes only after the clean-up."""
+    if DONE in config.userdata and step.status.has_failed():
+        (results_dir() / f"{history_id_of(scenario)}{RED_STEP}").write_text(redact(step.name), encoding="utf-8")
+
+
+def leave_out(features: Iterable[Any], config: Any) -> None:
+    """Leaves out every scenario that is done and, with ARGUMENTS, that was not red in the end in this run's results.
+
+    One that was red when its pod was lost gets no second chance: it is reported.
+    """
+    red = red_results(results_dir()) if config.userdata.getbool("only_failed") else None
+    if red is None and DONE not in config.userdata:
+        return
     for scenario in (one for feature in features for one in feature.walk_scenarios()):
-        if (done and history_id_of(scenario) in done) or (red is not None and history_id_of(scenario) not in red):
+        name = history_id_of(scenario)
+        if name in config.userdata.get(DONE, "") or (red is not None and name not in red):
+            scenario.mark_skipped()
+        elif (note := results_dir() / f"{name}{RED_STEP}").exists():
+            step = note.read_text(encoding="utf-8")
+            report_lost(config, scenario, f'The step "{step}" was red; then the pod was lost that knew why.')
             scenario.mark_skipped()

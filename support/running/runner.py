@@ -16,7 +16,6 @@ from behave.runner import Runner, the_step_registry
 from support.errors import ExitCode, Refusal
 from support.evidence.console import print_anything
 from support.evidence.junit import JUnit
-from support.evidence.places import results_dir
 from support.limits import Limits
 from support.paths import project_dir
 from support.platforms import choice
@@ -89,7 +88,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return self._try_out()
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
-        leave_out(self.features, self.config.userdata, results_dir())
+        leave_out(self.features, self.config)
         reporters = self.config.reporters
         reporters[:] = [_OURS[type(one)](self.config) if type(one) in _OURS else one for one in reporters]
         return self.run_all()
