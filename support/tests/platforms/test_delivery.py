@@ -195,7 +195,6 @@ def test_several_variants_are_delivered_and_applied_as_one(
     asked.asked.clear()
     saboteur.remove(both)
     assert any("delete namespace jewelry-shop" in words for words in asked.asked)
-    assert delivered[-1] == (SHOP, "")
 
 
 def test_a_script_is_read_by_a_command_in_an_instance_and_ends_in_time(
@@ -229,10 +228,9 @@ def test_a_database_setting_gets_the_value_that_was_delivered(asked: FakeKubectl
     }
 
 
-def test_what_was_patched_is_delivered_anew(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+def test_what_was_patched_is_removed(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("live", {"patch": {"kind": "service", "name": "redis", "body": {}}}))
-    assert any("delete namespace" in words for words in asked.asked)
-    assert asked.asked[-1] == "(delivered)"
+    assert "delete namespace" in asked.asked[-1]
 
 
 @pytest.mark.parametrize("system", every(), ids=lambda one: one.name)

@@ -132,9 +132,10 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 def test_a_proof_is_run_with_the_profile_of_its_system(told: list[str]) -> None:
     assert prove.prove(["TR-H-01"], home=SYSTEMS) == 0
     assert told == [
-        *("only_awake", "deliver"),
-        *("remove", "deliver", "behave [] two-rooms", "remove", "deliver"),
+        "only_awake",
+        *("remove", "deliver", "behave [] two-rooms", "remove"),
         "proof ('TR-H-01', True, [])",
+        "deliver",  # the healthy system, once after all its variants
     ]
 
 
