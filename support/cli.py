@@ -192,11 +192,9 @@ def _discover(options: argparse.Namespace) -> int:
 def _profile(options: argparse.Namespace) -> int:
     from support.discovery.check import check
     from support.platforms import choice
-    from support.running.agreed import refuse_idle_limits
 
     os.environ["HOLDFAST_PROFILE"] = options.file
     where, code = choice.settle(print), int(ExitCode.OK)
-    refuse_idle_limits(where.profiles)
     for name, profile in where.profiles.items():
         checked = check(where.connect(), where.platform, name, profile)
         print("\n".join(checked.lines()))

@@ -32,7 +32,7 @@ from support.profiles import Profile
 from support.profiles.live import completed
 from support.profiles.subject import about
 from support.running import order, rights
-from support.running.agreed import known_defects, refuse_idle_limits
+from support.running.agreed import known_defects
 from support.running.guard import NothingRunGuard
 from support.running.needs import Needs
 from support.running.subjects import Subject, for_every_subject, subject_of
@@ -53,7 +53,6 @@ def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
     there and does not answer.
     """
     profiles = choice.settle_profiles(choice.settle(lambda line: sys.stdout.write(f"{line}\n")))
-    refuse_idle_limits(profiles)
     found = for_every_subject(features, profiles)
     asked = [subject_of(feature).missing for feature in found if order.chosen_tags([feature], config)]
     for reason in filter(None, dict.fromkeys(asked)):

@@ -16,6 +16,7 @@ from support.components.workloads.workloads import Parts, PartState
 from support.discovery.namespace import at_once
 from support.equipment import guards_of
 from support.errors import ExitCode, Refusal
+from support.feature_files import features_of
 from support.lifecycle import refuse_absent_system
 from support.platforms.base import Platform
 from support.platforms.delivery import is_asleep
@@ -24,7 +25,6 @@ from support.profiles import Profile
 from support.profiles.live import completed
 from support.running import rights
 from support.running.needs import Needs
-from support.running.reading import features_of
 from support.running.subjects import for_every_subject, subject_of
 from support.running.tags import needs, promise_ids, waived
 from support.waiting import Unknown

@@ -18,6 +18,7 @@ from support.profiles.mistakes import tell
 from support.profiles.model import Profile
 from support.profiles.names import GENERAL, mistakes_in_names, unknown
 from support.profiles.own import own_sections
+from support.profiles.promised import idle_limits
 
 __all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names"]
 
@@ -56,7 +57,7 @@ def load_profile(name: str) -> Profile:
     found: list[str] = []
     try:
         body, found = _read(file)
-        found += [*_mistakes_in_promises(body), *mistakes_in_names(body), *_mistakes_in_own(body)]
+        found += [*_mistakes_in_promises(body), *idle_limits(body), *mistakes_in_names(body), *_mistakes_in_own(body)]
         profile = Profile.model_validate(body)
     except ValidationError as error:
         found = [*tell(error, Profile), *found]

@@ -13,10 +13,10 @@ from support.evidence.outages import read_failures
 from support.evidence.proofs import read_proofs
 from support.evidence.summary import summary
 from support.evidence.verdict import Judged, Verdict, judge, read_results
+from support.feature_files import features_of
 from support.platforms.sabotage import Sabotage
 from support.platforms.sabotage import catalogue as sabotages_of
 from support.platforms.systems import every
-from support.running.reading import features_of
 from support.running.tags import promise_ids
 
 _SUMMARY = "summary.md"

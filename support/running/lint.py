@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from support.feature_files import Unreadable, read
 from support.paths import project_dir
 from support.running import sentences
-from support.running.reading import Unreadable, read
 from support.running.step_lint import check_steps
 from support.running.tags import find, promise_ids
 

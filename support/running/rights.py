@@ -14,9 +14,9 @@ from support.cluster.kinds import Json, kind_of
 from support.cluster.rights import Right, lacking, may_do_anything
 from support.errors import ExitCode, Refusal
 from support.evidence.labels import system_of
+from support.feature_files import features_of
 from support.observers.install import NAMESPACE
 from support.profiles import Profile
-from support.running.reading import features_of
 
 _TABLE = Path(__file__).with_name("rights.yaml")
 ALWAYS = "look"

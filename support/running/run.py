@@ -18,13 +18,13 @@ from support.evidence.catalogue_page import write_page
 from support.evidence.labels import system_of
 from support.evidence.summary import post
 from support.evidence.verdict import Verdict, last_told
+from support.feature_files import features_of, unreadable
 from support.paths import project_dir
 from support.platforms import choice, delivery, systems
 from support.profiles import USUAL, Profile, load_profile
 from support.progress import Steps
 from support.running import again, conclusion
 from support.running.order import SEED_VARIABLE, chosen_tags
-from support.running.reading import features_of, unreadable
 from support.settings import settings_from
 
 _PARALLEL = "support.running.parallel:ParallelRunner"

@@ -16,12 +16,12 @@ from behave.runner import Runner, the_step_registry
 from support.errors import ExitCode, Refusal
 from support.evidence.console import print_anything
 from support.evidence.junit import JUnit
+from support.feature_files import Unreadable, read
 from support.limits import Limits
 from support.paths import project_dir
 from support.platforms import choice
 from support.running.again import leave_out
 from support.running.order import is_chosen
-from support.running.reading import Unreadable, read
 from support.running.tags import refuse_unknown, refuse_unknown_tags, tags_in
 from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
 

@@ -11,8 +11,8 @@ from typing import Any
 from behave.runner_util import load_step_modules
 from behave.step_registry import StepRegistry, registry
 
+from support.feature_files import read
 from support.running import vocabulary
-from support.running.reading import read
 
 
 @dataclass(frozen=True, slots=True)

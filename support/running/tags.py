@@ -21,11 +21,11 @@ from behave.configuration import config_filenames
 
 from support.catalogue import promises
 from support.errors import ExitCode, Refusal
+from support.feature_files import features_of
 from support.paths import project_dir
 from support.profiles.differences import Lacks
 from support.profiles.model import Postgres, Profile, Redis, Section
 from support.profiles.own import own_sections
-from support.running.reading import features_of
 
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
 _ALLURE = (

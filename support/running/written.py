@@ -12,10 +12,10 @@ from behave.step_registry import StepRegistry
 
 from support.errors import ExitCode, Refusal
 from support.evidence.labels import system_of
+from support.feature_files import features_of
 from support.profiles import Profile
 from support.profiles.subject import CALLED, about
 from support.running.order import is_chosen
-from support.running.reading import features_of
 from support.running.vocabulary import shipped_and_chosen
 
 # Each Given and When of these files stops a part, changes its size or release, or overruns it with customers.

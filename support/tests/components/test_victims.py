@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from support.components.victims import Victim
+from support.feature_files import read
 from support.paths import project_dir
-from support.running.reading import read
 from support.running.vocabulary import all_victims
 from support.waiting import Unknown
 

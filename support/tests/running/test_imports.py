@@ -58,7 +58,8 @@ def test_imports_run_one_way() -> None:
 
 
 def test_no_folder_and_no_file_is_too_large() -> None:
-    folders = Counter("/".join(parts[:-1]) for parts in _FILES if parts[0] != "steps")
+    files = (one for folder in ("features", "support") for one in (_ROOT / folder).rglob("*") if one.is_file())
+    folders = Counter(str(one.parent) for one in files if one.suffix != ".pyc")
     large = {name for name, number in folders.items() if number > _FOLDER}
     large |= {f"{'/'.join(parts)}.py" for parts, text in _FILES.items() if len(text.splitlines()) > _FILE}
     assert large == set()

@@ -16,13 +16,13 @@ from behave.configuration import setup_parser
 
 from support import cli
 from support.errors import ExitCode
+from support.feature_files import features_of
 from support.observers.attempts import Lateness
 from support.observers.downtime import Downtime
 from support.observers.verdicts import NEEDED, Evidence, judge
 from support.paths import project_dir
 from support.profiles import load_profile, reference
 from support.running.lint import check_features
-from support.running.reading import features_of
 from support.running.tags import refuse_unknown_tags
 
 ROOT = project_dir()

@@ -17,12 +17,12 @@ from behave.parser import parse_feature
 
 from support.catalogue import promises
 from support.errors import ExitCode, Refusal
+from support.feature_files import unreadable
 from support.paths import project_dir
 from support.running import tags
 from support.running.conclusion import scenarios_by_promise
 from support.running.guard import NothingRunGuard
 from support.running.lint import check_features
-from support.running.reading import unreadable
 from support.running.runner import TimedSummary
 from support.running.step_lint import check_steps
 

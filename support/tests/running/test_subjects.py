@@ -117,11 +117,13 @@ def test_an_agreed_limit_stands_in_the_sentence_that_promises_it_for_that_platfo
     assert usual.description == []
 
 
-def test_a_limit_that_changes_nothing_is_refused() -> None:
-    agreed.refuse_idle_limits({"a": profile(f"promises: [jewelry-shop]\n{AGREED}")})
-    idle = profile(f"promises: [jewelry-shop]\n{AGREED.replace('30 seconds', '31 seconds')}")
-    with pytest.raises(Refusal, match=r'limits\.JS-503: no sentence says "31 seconds"') as refusal:
-        agreed.refuse_idle_limits({"a": idle})
+def test_limits_that_change_nothing_are_told_with_all_other_mistakes(tmp_path: Path) -> None:
+    file, begin = tmp_path / "p.yaml", f"promises: [postgres]\npostgres: {{orders: {DATABASE}}}\n"
+    file.write_text(f"{begin}cluster: {{namespace: x}}\n{AGREED}")
+    assert load_profile(str(file)).limits
+    file.write_text(f"{begin}clustr: {{namespace: x}}\n{AGREED.replace('30 seconds', '31 seconds')}")
+    with pytest.raises(Refusal, match=r'(?s)2 mistakes.*clustr.*JS-503: no sentence says "31 seconds"') as refusal:
+        load_profile(str(file))
     assert refusal.value.exit_code == ExitCode.USAGE
 
 

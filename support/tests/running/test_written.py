@@ -15,9 +15,10 @@ from behave.matchers import ParseMatcher
 from behave.parser import parse_feature
 from behave.step_registry import StepRegistry
 
+from support import feature_files
 from support.errors import ExitCode, Refusal
 from support.paths import project_dir
-from support.running import reading, runner
+from support.running import runner
 from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
 
 TEXT = """
@@ -81,7 +82,7 @@ def test_a_misspelt_tag_ends_every_run(
         (tmp_path / folder).mkdir()
     file = tmp_path / "features" / "one.feature"
     file.write_text(TEXT.replace("  Scenario", f"  @{tag}\n  Scenario"))
-    for module in (runner, reading):
+    for module in (runner, feature_files):
         monkeypatch.setattr(module, "project_dir", lambda: tmp_path)
     config = Configuration([*dry, "--tags", selection, str(file)], load_config=False)
     with pytest.raises(SystemExit) as ended:
