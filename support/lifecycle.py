@@ -12,7 +12,7 @@ from typing import Any, NoReturn
 
 from support.cleaning import raise_first
 from support.cluster import ApiError, Cluster, NotFound
-from support.components.configuration.drift import arrangement
+from support.components.configuration.drift import arrangement, surroundings
 from support.components.diagnosis import known_causes, logged_errors
 from support.components.fault_injection import fault_lasts, restarted_in_vain
 from support.equipment import install_observer, open_fault_desk, source_of_pods
@@ -126,7 +126,7 @@ def _set_up(world: World) -> str:
     """How everything is set up that the scenario speaks of: read once, before anything of it is broken."""
     known, suite = world.suite.set_up, world.suite
     if world.subject not in known:
-        known[world.subject] = f"{suite.profile!r} {arrangement(world.installation)}"
+        known[world.subject] = f"{suite.profile!r} {arrangement(world.installation)} {surroundings(world.installation)}"
     return known[world.subject]
 
 

@@ -20,6 +20,7 @@ from allure_commons.types import AttachmentType
 from allure_commons.utils import md5, now, uuid4
 from attr import asdict
 
+from support.errors import Refusal
 from support.evidence.attempts import CIRCUMSTANCES, circumstances_of, contradiction, red_results
 from support.evidence.labels import (
     REQUIREMENT_LABEL,
@@ -169,7 +170,8 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             self._finish(result, outcome)
             if outcome.status in RED:
                 self._attach_output(scenario)
-                if self._circumstances and not isinstance(outcome.error, KeyboardInterrupt):
+                # What was stopped or refused has not been tried.
+                if self._circumstances and not isinstance(outcome.error, KeyboardInterrupt | Refusal):
                     result.labels.append(Label(name=CIRCUMSTANCES, value=self._circumstances))
             self.logger.close_test(self.current_scenario_uuid)
             self.group_context.append_test(self.current_scenario_uuid)

@@ -300,7 +300,7 @@ def _refuse_files(formats: Sequence[str], outputs: Sequence[Any]) -> None:
         if not name.startswith(_OWN_FORMATTER) and output.name not in (None, "-"):
             raise Refusal(
                 f'The formatter "{name}" cannot write {output.name} from several processes.',
-                "Run plain `behave` for it.",
+                "Run plain `behave` for it. `holdfast test --failed` runs again what was red, and needs no such file.",
                 ExitCode.USAGE,
             )
 

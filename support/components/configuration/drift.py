@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from support.cluster import NotFound
 from support.components.installation import Installation
 from support.matchers import ComplaintMatcher, without_complaints
 
@@ -30,6 +32,19 @@ def arrangement(system: Installation) -> Arrangement:
                 flat.pop("spec.replicas", None)
             found[f"{kind} {name}"] = flat
     return found
+
+
+def surroundings(system: Installation) -> list[object]:
+    """What else somebody may change to mend a system, as far as its profile gives the right to read it; no secret."""
+    profile, place = system.profile, system.namespace
+    kinds = ["poddisruptionbudgets", "persistentvolumeclaims", "secrets"]
+    kinds += [*(["ingresses"] if profile.web else []), *(["resourcequotas", "limitranges"] if profile.quota else [])]
+    bodies = [body for kind in kinds for body in system.cluster.list(kind, place)]
+    for database in (one for one in profile.postgres.values() if one.cnpg):
+        with contextlib.suppress(NotFound):
+            bodies.append(system.cluster.get("clusters", database.name, place))
+    # A Secret has no `spec`: its version tells that it was changed.
+    return [(one["metadata"]["name"], one.get("spec") or one["metadata"].get("resourceVersion")) for one in bodies]
 
 
 def is_as_before(before: Arrangement) -> ComplaintMatcher[Arrangement]:

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.components.configuration.drift import Arrangement, arrangement, is_as_before
+from support.components.configuration.drift import Arrangement, arrangement, is_as_before, surroundings
 
 SHOP: dict[str, list[dict[str, Any]]] = {
     "deployments": [
@@ -75,3 +75,15 @@ def test_what_nobody_sets_is_not_compared(change: Callable[[Objects], object]) -
 )
 def test_what_is_set_differently_is_named_without_its_value(change: Callable[[Objects], object], said: str) -> None:
     assert told(change) == [said]
+
+
+@pytest.mark.parametrize("kind", ["poddisruptionbudgets", "ingresses", "resourcequotas", "secrets"])
+def test_what_was_mended_around_a_system_is_a_change_and_what_the_platform_notes_is_none(kind: str) -> None:
+    def seen(version: str, **body: Any) -> list[object]:
+        objects = {kind: [{"metadata": {"name": "a", "resourceVersion": version}, **body}]}
+        return surroundings(MagicMock(cluster=MagicMock(list=lambda asked, _: objects.get(asked, []))))
+
+    if kind == "secrets":
+        assert seen("1", data={"password": "hush"}) == [("a", "1")] != seen("2", data={"password": "other"})
+    else:
+        assert seen("1", spec={"a": 1}) == seen("2", spec={"a": 1}, status={"b": 1}) != seen("3", spec={"a": 2})

@@ -28,12 +28,15 @@ def after_scenario(context, scenario):
 STEPS = """
 import os
 from behave import given
+from support.errors import ExitCode, Refusal
 @given("{what}")
 def given(context, what):
     if what == "luck":
         assert os.environ["LUCK"], "A ring is missing."
     if what == "a stop" and not os.environ["LUCK"]:
         raise KeyboardInterrupt
+    if what == "a refusal" and not os.environ["LUCK"]:
+        raise Refusal("The machine is cordoned.", "End its maintenance first.", ExitCode.UNSAFE_TARGET)
 """
 FEATURE = """
 Feature: Some
@@ -87,9 +90,10 @@ def test_another_scenario_of_the_same_name_may_be_green(home: Path) -> None:
     assert run(home, luck="").code == ExitCode.OK
 
 
-def test_a_run_that_was_stopped_says_nothing_of_the_next(home: Path) -> None:
-    (home / "features/a.feature").write_text(FEATURE.replace("luck", "a stop"))
-    assert run(home, luck="").code == ExitCode.PROMISE_BROKEN
+@pytest.mark.parametrize(("end", "code"), [("a stop", ExitCode.PROMISE_BROKEN), ("a refusal", ExitCode.UNSAFE_TARGET)])
+def test_a_run_that_was_stopped_or_refused_says_nothing_of_the_next(home: Path, end: str, code: ExitCode) -> None:
+    (home / "features/a.feature").write_text(FEATURE.replace("luck", end))
+    assert run(home, luck="").code == code
     assert last(home)["by chance"] == "broken"
     assert run(home, luck="yes").code == ExitCode.OK
 
