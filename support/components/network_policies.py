@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -203,8 +204,9 @@ def _ready(system: Installation, part: str) -> list[Pod]:
 
 
 def _labels(system: Installation, part: str) -> dict[str, str]:
-    """The labels by which a part is known."""
-    return dict(word.split("=", 1) for word in system.profile.entry(part).selector.split(","))
+    """The labels by which a part is known: those of an instance that its selector names, in whatever form."""
+    named = re.findall(r"[\w./-]+", system.profile.entry(part).selector)
+    return {key: value for key, value in _ready(system, part)[0].labels.items() if key in named}
 
 
 def _callers(system: Installation, part: str, pods: Sequence[Pod]) -> list[Caller]:

@@ -74,4 +74,6 @@ def _silent(system: Installation, within: float) -> list[str]:
     answers = {one: part.silence(one.ip, within, one.target) for part, one in called}
     silent = {one: trouble for one, trouble in answers.items() if trouble}
     told = [f"{one.service}: {one.ip}:{one.target} {trouble}" for one, trouble in silent.items()]
-    return [*unheard(system.observer, silent), *told]
+    # Of a part without a health page nothing is known but whether it accepts a connection.
+    doubtful = [one for part, one in called if one in silent or not part.entry.health]
+    return [*unheard(system.observer, doubtful), *told]

@@ -115,16 +115,17 @@ def read_claims(system: Installation) -> Claims:
     stores = [word for word, part in system.profile.entries.items() if isinstance(part, Postgres | Redis | Sentinel)]
     without = [word for word in stores if not system.profile.entry(word).volume and word not in unsaid]
     unused = sorted(set(bodies) - mounted) if agreed else []
-    return Claims(claims, unused, without, _lost(system) if unsaid else [])
+    return Claims(claims, unused, without, _lost(system, bodies) if unsaid else [])
 
 
-def _lost(system: Installation) -> list[str]:
-    """What is wrong with the volumes of the only database: its data lies on none, or on one that others use, too."""
+def _lost(system: Installation, claims: Mapping[str, Json]) -> list[str]:
+    """What is wrong with the volumes of the only database: its data lies on none, a shared one, or one that goes."""
     bodies, least = system.parts.bodies(system.database.name), system.database.entry.least
     names = [name for body in bodies for name in claims_of(body).values()]
     shared = [f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1]
     few = [] if len(bodies) >= least else [f"{len(bodies)} members instead of {least}"]
-    return [*few, *not_persistent(system), *shared]
+    going = [name for name, body in claims.items() if name in names and "deletionTimestamp" in body["metadata"]]
+    return [*few, *not_persistent(system), *shared, *(f"claim {name} is being removed" for name in going)]
 
 
 def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:

@@ -10,7 +10,7 @@ from typing import Any
 from support.cluster.client import Cluster
 from support.cluster.errors import ApiError, NotFound
 from support.cluster.rights import Right, lacking
-from support.cluster.workloads import Workload, claims_of, instances, is_ready, takes_pods
+from support.cluster.workloads import Workload, claims_of, instances, is_finished, is_ready, restarted_again, takes_pods
 from support.errors import ExitCode, Refusal
 from support.faults import intents
 from support.observers.install import NAMESPACE
@@ -209,7 +209,8 @@ class Guards:
         """A claim that is about to be removed waits for the end of its pod only, and takes the data with it."""
         claims = self.cluster.list("persistentvolumeclaims", namespace)
         going = {body["metadata"]["name"] for body in claims if "deletionTimestamp" in body["metadata"]}
-        for pod in self.cluster.list("pods", namespace) if going else ():
+        pods = self.cluster.list("pods", namespace) if going else ()
+        for pod in (pod for pod in pods if not is_finished(pod)):  # no fault ends one that has ended
             for claim in going.intersection(claims_of(pod).values()):
                 raise Refusal(
                     f"The claim {claim} is being removed: its data would go with the pod {pod['metadata']['name']}.",
@@ -290,12 +291,16 @@ class Guards:
             if name not in known:
                 self._refuse_stranger(namespace, name)
         for word in () if self.destructive else _hit(own, reach):
-            if not any(is_ready(pod) and not _is_hit(pod, reach) for pod in own[word]):
+            if not any(self._lives(pod) and not _is_hit(pod, reach) for pod in own[word]):
                 raise Refusal(
                     f"Nothing of the part {word} would be left, and the profile does not allow that.",
                     "Leave out lacks.destructive in the profile where the system is for tests.",
                     ExitCode.UNSAFE_TARGET,
                 )
+
+    def _lives(self, pod: Json) -> bool:
+        """What is restarted again and again is ready for moments only."""
+        return is_ready(pod) and all(one.until <= self.cluster.now() for one in restarted_again(pod["status"]))
 
     def _refuse_stranger(self, namespace: str, name: str) -> None:
         try:

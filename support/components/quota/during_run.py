@@ -5,7 +5,6 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from datetime import UTC, datetime
 from decimal import Decimal
 from pathlib import Path
 from statistics import fmean
@@ -58,7 +57,7 @@ def _look(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
     found: dict[str, list[tuple[Decimal, Decimal]]] = {}
     for profile in profiles.values():
         for body in cluster.list("podmetrics", profile.cluster.namespace):
-            figure = figure_of(body, datetime.now(UTC))
+            figure = figure_of(body, cluster.now())
             part = _part(figure.pod, profile)
             for name in (f"{profile.title}: {part}" if len(profiles) > 1 else part, _WHOLE):
                 found.setdefault(name, []).extend(figure.containers.values())

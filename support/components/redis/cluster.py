@@ -216,7 +216,7 @@ class Redis(_Answering):
         try:
             facts = facts_of(self.ask_server(pod, ["INFO", "replication"])[0])
         except (ObserverError, RedisAnswerError) as error:
-            return Server(pod, "", (), "", f"does not answer: {error}")
+            return Server(pod, "", (), "", _silent(pod, error, "password"))
         followers = [value for key, value in facts.items() if key.startswith("slave") and key[5:].isdigit()]
         return Server(pod, facts.get("role", ""), followers, facts.get("master_link_status", ""))
 
@@ -227,7 +227,7 @@ class Redis(_Answering):
             master, info, resolve = self.ask_watcher(pod, *asked)
             quorum_ok = self._quorum_ok(pod)
         except (ObserverError, RedisAnswerError) as error:
-            return Watcher(pod, "", 0, 0, 0, False, False, "", f"does not answer: {error}")
+            return Watcher(pod, "", 0, 0, 0, False, False, "", _silent(pod, error, "sentinel.password"))
         facts, own, names = _pairs(master), facts_of(info), _pairs(resolve)
         return Watcher(
             pod=pod,
@@ -246,6 +246,13 @@ class Redis(_Answering):
             return str(self.ask_watcher(pod, ["SENTINEL", "CKQUORUM", self.sentinel.master])[0]).startswith("OK")
         except RedisAnswerError:
             return False  # the watcher answers this question with an error when it has no quorum
+
+
+def _silent(pod: Pod, error: Exception, key: str) -> str:
+    """Why it tells nothing. Raises Unknown when only the password is missing that belongs under this key."""
+    if isinstance(error, RedisAnswerError) and error.code == "NOAUTH":
+        raise Unknown(f"{pod.name} wants a password, and the profile does not say where it is kept (key `{key}`)")
+    return f"does not answer: {error}"
 
 
 def demand_followers(world: World, within: float) -> None:

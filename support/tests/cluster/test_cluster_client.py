@@ -181,7 +181,7 @@ def test_a_pod_is_asked_for_as_maintenance_does_it() -> None:
     assert refused.value.status == 429
 
 
-@pytest.mark.parametrize("folder", ["systems", "faults", "evidence/diagnostics.py"])
+@pytest.mark.parametrize("folder", ["systems", "components", "faults", "evidence/diagnostics.py"])
 def test_nothing_that_a_cluster_has_written_is_dated_by_the_suites_clock(folder: str) -> None:
     place = project_dir() / "support" / folder
     files = [place] if place.is_file() else list(place.rglob("*.py"))

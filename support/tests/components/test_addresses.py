@@ -10,7 +10,7 @@ import pytest
 from support.cluster import Json
 from support.components import readiness
 from support.components.services import Addresses
-from support.components.workloads.workloads import Parts
+from support.components.workloads.workloads import Parts, Workload
 from support.profiles import Profile
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
@@ -45,7 +45,7 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
 
     return fake(
         addresses=Addresses(cluster.as_cluster(), PROFILE, Parts(cluster.as_cluster(), PROFILE)),
-        the=lambda *_: fake(silence=silence),
+        the=lambda *_: fake(silence=silence, entry=fake(health="/health")),
         observer=fake(refusing=lambda places: {(ip, port) for ip, port in places if port not in listening}),
     )
 
@@ -70,6 +70,13 @@ def test_a_port_where_nobody_listens_is_named_although_the_instances_answer_at_t
         "till: 10.0.0.0:8001 answers not connected",
         "till: 10.0.0.1:8001 answers not connected",
     ]
+
+
+def test_it_is_named_also_of_a_part_that_has_no_health_page() -> None:
+    system = system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}])
+    system.profile = fake(entry=lambda _: fake(health=""))
+    system.the = lambda _, name: Workload(system, name)
+    assert readiness.look_up(system).trouble(5) == ["till leads to port 8001, where nobody listens: 10.0.0.0, 10.0.0.1"]
 
 
 def test_a_port_that_no_instance_has_is_named() -> None:

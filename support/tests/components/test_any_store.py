@@ -6,6 +6,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from itertools import cycle
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,9 @@ from support.faults.held import ClientsHeld
 from support.faults.processes import Place, ProcessesFrozen
 from support.faults.proof import FaultFailed
 from support.faults.sizes import InstancesStopped
+from support.limits import Limits
 from support.observers.attempts import Attempt
+from support.observers.observer import RedisAnswerError
 from support.observers.run import ObserverError
 from support.paths import project_dir
 from support.profiles import load_profile
@@ -38,7 +41,7 @@ from support.tests.components.test_shop_views import CACHE, POD, watched
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 from support.tests.running.test_settings import ORDERS, written
-from support.waiting import Deadline, mismatch
+from support.waiting import Broken, Deadline, Unknown, eventually, mismatch
 from support.world import World
 
 SECOND = "  bills: {statefulset: bills, account: {secret: a/b}}\n"
@@ -152,6 +155,7 @@ def test_an_instance_is_called_by_its_name_also_after_it_has_another_address() -
     ("volume", "told"),
     [
         ({"persistentVolumeClaim": {"claimName": "data-{pod}"}}, ""),
+        ({"persistentVolumeClaim": {"claimName": "old-{pod}"}}, "claim old-orders-db-1 is being removed"),
         ({"emptyDir": {}}, "database data is not on a persistent volume: orders-db-0, orders-db-1, orders-db-2"),
         ({"persistentVolumeClaim": {"claimName": "data"}}, "claim data is used by several members"),
     ],
@@ -170,6 +174,8 @@ def test_a_database_needs_a_disk_for_each_member_also_where_none_was_agreed(
             "containers": [{"name": "postgres", "volumeMounts": mounts}],
             "volumes": [{"name": "data"} | own],
         }
+    going = {"metadata": {"name": "old-orders-db-1", "deletionTimestamp": "2026-01-01T00:00:00Z"}}
+    system.cluster.put("persistentvolumeclaims", going, SPACE)  # type: ignore[attr-defined]
     answer = fake(columns=["data_directory"], rows=[["/data/pg"]], error="", sqlstate="")
     system.observer.ask_sql = lambda *_, **__: answer  # type: ignore[method-assign]
     assert "; ".join(volumes.hold_the_data().complaints(volumes.read_claims(system))) == told
@@ -317,6 +323,22 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     )
     Redis.ask_watcher(redis, fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", [["PING"]])]
+
+
+@pytest.mark.parametrize(("look", "key"), [(Redis._server, "password"), (Redis._watcher, "sentinel.password")])
+def test_a_password_that_the_profile_lacks_breaks_no_promise(look: Any, key: str) -> None:
+    def refuse(*_: object) -> None:
+        raise RedisAnswerError("NOAUTH Authentication required.")
+
+    with pytest.raises(Unknown, match=rf"{POD.name} wants a password.*key `{key}`"):
+        look(fake(ask_server=refuse, ask_watcher=refuse, sentinel=fake(master="mymaster")), POD)
+
+
+def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
+    sights = cycle([leaders.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])])
+    scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
+    with pytest.raises(Broken, match="It is not certain who leads"):
+        leaders.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
 
 
 def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:

@@ -13,6 +13,7 @@ from support.cluster import Cluster
 from support.cluster.execution import ExecResult
 from support.components import network_policies
 from support.tests.components.test_shop_views import POD
+from support.tests.controls.control import fake
 from support.tests.fakes.shop_profile import SHOP
 from support.waiting import Unknown, mismatch
 
@@ -165,3 +166,10 @@ def test_the_ways_of_every_part_follow_from_the_profile() -> None:
         "django-service.shop:80",
         "django-service.shop:8000",
     }
+
+
+@pytest.mark.parametrize("selector", ["app=db, tier=data", "app==db,tier", "app in (db,cache),tier!=web,!old"])
+def test_a_disguise_has_the_labels_that_a_selector_of_any_form_names(selector: str) -> None:
+    pod = fake(labels={"app": "db", "tier": "data", "revision": "7"})
+    system = fake(profile=fake(entry=lambda _: fake(selector=selector)), parts=fake(ready_pods=lambda _: [pod]))
+    assert network_policies._labels(system, "database") == {"app": "db", "tier": "data"}

@@ -135,6 +135,15 @@ def nothing(_: FakeApi) -> None:
     """The situation is unsafe by what is asked for."""
 
 
+# It has lasted for 15 s the last time, and has only just begun again.
+RESTARTING = {
+    "name": "sidecar",
+    "restartCount": 5,
+    "lastState": {"terminated": {"startedAt": "2999-01-01T00:00:00Z", "finishedAt": "2999-01-01T00:00:15Z"}},
+    "state": {"running": {"startedAt": "2999-01-01T00:00:20Z"}},
+}
+
+
 def no_pods(api: FakeApi) -> None:
     for name in ("db-0", "db-1", "db-2", "beat"):
         api.drop("pods", name, NS)
@@ -277,6 +286,7 @@ CASES = [
             ("an evicted one", joined_by({"phase": "Failed", **AWAY})),
             ("one without a machine", joined_by({"phase": "Pending"})),
             ("one on its way out", joined_by(READY, leaving=True)),
+            ("one that is restarted again and again", joined_by({**READY, "containerStatuses": [RESTARTING]})),
             ("a job's", joined_by(READY, "Job/migrate")),
         )
     ),
