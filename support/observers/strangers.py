@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from support.cluster import Cluster, Json
-from support.cluster.workloads import is_ready
+from support.cluster.workloads import is_ready, not_started
 from support.observers.install import RESTRICTED, RESTRICTED_POD
 from support.waiting import Broken, Deadline, Unknown, eventually
 
@@ -73,7 +73,8 @@ class Strangers:
         """Waits until all are ready; their addresses by name. Raises Unknown when they do not come."""
 
         def observe(_: Deadline) -> list[str]:
-            return [one.name for one in strangers if not is_ready(self._body(one))]
+            waiting = [body for body in map(self._body, strangers) if not is_ready(body)]
+            return [f"{body['metadata']['name']} {not_started(body.get('status', {}))}".strip() for body in waiting]
 
         try:
             eventually(observe, equal_to([]), _READY_S, "The suite's own pods must run")

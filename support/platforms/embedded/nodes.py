@@ -29,6 +29,9 @@ DISKS = {
 # that of a program in the root group, in the units of version 1 (stock 1024) and version 2 (stock 100).
 GROUP = "holdfast"
 WEIGHTS = {f"cpu/{GROUP}/cpu.shares": 20 * 1024, f"{GROUP}/cpu.weight": 20 * 100}
+# Among the machines. The first does twice the work of another (measured over a whole run): with an equal share an
+# instance there got a fraction of what its siblings got whenever the processors were busy, and turned customers away.
+_SHARES, _CONTROL_PLANE_SHARES = 1024, 2048
 # Files of node/ that a node reads while it starts.
 NODE_FILES = ("init.sh", "cni.conflist", "containerd.toml", "resolv.conf", "closed.nft", "volume.sh", "audit.yaml")
 
@@ -92,6 +95,7 @@ class Machines:
         return [
             "run", "--detach", "--name", node.name, "--hostname", node.name,
             "--privileged", "--cgroupns=private", "--cgroup-parent", f"/{GROUP}",
+            "--cpu-shares", str(_CONTROL_PLANE_SHARES if node.number == 1 else _SHARES),
             "--network", "none", "--pids-limit", "-1",
             "--tmpfs", "/run:exec,size=512m", "--tmpfs", "/tmp:exec,size=512m", *mounts,  # noqa: S108
             "--rootfs", f"{self.root}:O", *init,
