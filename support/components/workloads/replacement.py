@@ -54,7 +54,7 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
     workload, earlier = world.the(Workload, part), world.things.find(Deletion)
     if earlier:
         await_full_number(world, earlier.part)
-    _note_first(world)
+    begin_to_count(world)
     busy = world.things.find(Busy)
     pods = sorted(workload.ready_pods(), key=lambda pod: busy is None or pod.name != busy.name)
     at = SYSTEM_CLOCK.now()
@@ -84,10 +84,11 @@ def stop_one(world: World, part: str, seconds: float) -> None:
     let_happen(world, workload.stopped([last], seconds, len(numbers) - 1), [last])
 
 
-def _note_first(world: World) -> None:
-    """What customers get, if there are any, counts from the first instance on."""
+def begin_to_count(world: World) -> None:
+    """What customers get, if there are any, counts from the first instance on that is taken away or replaced."""
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
+        injector(world)  # its look at everything takes seconds, and who is turned away in them says nothing of a fault
         traffic.warm_up(world.suite.limits.warm_up)
         world.things.put(Taken(traffic.run.mark("taken")))
 
@@ -182,9 +183,7 @@ def ask_for_two_of_each(world: World) -> Maintenance:
 
     Where the scenario speaks of a website, its parts are the workloads that serve it.
     """
-    traffic = world.traffic
-    traffic.warm_up(world.suite.limits.warm_up)
-    world.things.put(Taken(traffic.run.mark("maintenance")))
+    begin_to_count(world)
     asked: list[AskedFor] = []
     if world.subject in world.installation.profile.web:
         workloads = [world.the(Workload, name) for name in world.installation.serving]

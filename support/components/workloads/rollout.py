@@ -11,7 +11,7 @@ from support.cluster import Json
 from support.components.fault_injection import injector
 from support.components.installation import Installation
 from support.components.workloads.hung_instance import in_service
-from support.components.workloads.replacement import Taken
+from support.components.workloads.replacement import begin_to_count
 from support.components.workloads.workloads import Pod
 from support.evidence.attach import attach_table
 from support.faults.base import Injection
@@ -114,9 +114,7 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
     entry = system.profile.entry(name)
     if entry.kind != "Deployment":
         raise Unknown(f"the {name} is a {entry.kind}: a release of one is not known")
-    traffic.warm_up(world.suite.limits.warm_up)
-    if world.things.find(Taken) is None:
-        world.things.put(Taken(traffic.run.mark("release")))
+    begin_to_count(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     ready, at = injector(world), SYSTEM_CLOCK.now()
     fault = Released(system.namespace, entry.name, change, what, _TAKEN_BACK_S)

@@ -10,6 +10,7 @@ import pytest
 
 from support.cluster.execution import ExecResult
 from support.components import nodes
+from support.components.fault_injection import Injector
 from support.components.victims import Victim
 from support.components.web import any_system, entrances
 from support.components.web.causes import why_turned_away
@@ -229,6 +230,15 @@ def test_a_release_makes_everything_anew_that_serves_the_website(world: World, h
     changed = [one["spec"]["template"] for one in home.list("deployments", SPACE)]
     assert [one["metadata"].get("annotations") for one in changed] == [{"holdfast.dev/released": "run"}] * 2 + [None]
     assert story.part == "front"
+
+
+@pytest.mark.parametrize("doing", [replacement.ask_for_two_of_each, rollout.release, replacement.begin_to_count])
+def test_customers_are_counted_when_everything_else_before_the_fault_is_done(world: World, doing: Any) -> None:
+    looked: list[bool] = []
+    watch(world)
+    world.traffic.warm_up = lambda _: looked.append(bool(world.things.find(Injector)))  # type: ignore[assignment,method-assign]
+    doing(world)
+    assert looked[0], "who is turned away during the look at everything would be booked on the fault"
 
 
 def test_who_receives_requests_is_known_without_a_service_in_the_profile(world: World) -> None:
