@@ -35,7 +35,7 @@ def test_the_verdicts_are_true(
 ) -> None:
     ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(tmp_path)})
     verdict = verdict_of(tmp_path / "results")
-    assert [one.id for one in verdict.judged if one.state == "kept"] == kept, ran.text
+    assert sorted(one.id for one in verdict.judged if one.state == "kept") == kept, ran.text
     assert [one.id for one in verdict.judged if one.state in ("broken", "not known")] == list(broken), ran.text
     assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
     assert ran.code == bool(broken)
