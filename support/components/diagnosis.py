@@ -67,7 +67,7 @@ def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding
 def known_causes(system: Installation) -> list[str]:
     """The causes in all areas that can be looked at without changing the system; what cannot be read is left out."""
     found: list[str] = []
-    for area in ("parts", "addresses", "growth", "pause", "fences"):
+    for area in ("parts", "addresses", "entrance", "growth", "pause", "fences"):
         try:
             found += diagnose(system, area).causes
         except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
@@ -125,6 +125,25 @@ def _addresses(system: Installation) -> Look:
     """Whether anybody listens where the internal addresses lead."""
     found = system.addresses.read()
     return list(map(str, found)), unheard(system.observer, [arrival for one in found for arrival in one.arrivals])
+
+
+def _entrance(system: Installation) -> Look:
+    """Whether each Ingress that has a website's name leads to a Service, and to one of its ports."""
+    hosts = {site.host.partition(":")[0] for site in system.profile.web.values()}
+    ingresses = system.cluster.list("ingresses", system.namespace) if hosts else []
+    services = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
+    seen, causes = [], []
+    for ingress in ingresses:
+        rules = [rule for rule in ingress["spec"].get("rules", []) if "host" not in rule or rule["host"] in hosts]
+        backends = [path["backend"] for rule in rules for path in rule.get("http", {}).get("paths", [])]
+        for called in (backend["service"] for backend in backends if "service" in backend):
+            name, port = called["name"], called["port"].get("number") or called["port"].get("name")
+            seen.append(f"the Ingress {ingress['metadata']['name']} leads to port {port} of the Service {name}")
+            if name not in services:
+                causes.append(f"{seen[-1]}, which does not exist")
+            elif not any(port in (one["port"], one.get("name")) for one in services[name].get("ports", [])):
+                causes.append(f"{seen[-1]}, which has no such port")
+    return seen, causes
 
 
 def _database(system: Installation) -> Look:
@@ -227,6 +246,7 @@ def _shut_off(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
 _LOOKS: Mapping[str, Callable[[Installation], Look]] = {
     "parts": _parts,
     "addresses": _addresses,
+    "entrance": _entrance,
     "database": _database,
     "growth": _growth,
     "failover": _failover,

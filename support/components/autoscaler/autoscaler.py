@@ -60,6 +60,7 @@ class AutoscalerView:
     maximum: int = 0
     targets: Mapping[str, str] = field(default_factory=dict)  # by resource, as set: "300 %", "280Mi"
     further: Sequence[str] = ()  # targets beside one of each resource
+    barred: Sequence[str] = ()  # directions in which it may not scale at all
     sees: Mapping[str, str] = field(default_factory=dict)  # by resource, its own present value
     conditions: Mapping[str, str] = field(default_factory=dict)  # those that are not well, and why
     desired: int = 0
@@ -141,6 +142,7 @@ def view_of(body: Json, figures: Figures, instances: Sequence[str]) -> Autoscale
         maximum=int(spec["maxReplicas"]),
         targets=dict(_values(spec.get("metrics", []), "target")),
         further=_further(spec.get("metrics", [])),
+        barred=[way for way, rules in (spec.get("behavior") or {}).items() if rules.get("selectPolicy") == "Disabled"],
         sees=dict(_values(status.get("currentMetrics") or [], "current")),
         conditions={name: _why(conditions.get(name, {})) for name in _CONDITIONS if _why(conditions.get(name, {}))},
         desired=int(status.get("desiredReplicas", 0)),
@@ -224,6 +226,7 @@ def holds_what_was_agreed(agreed: Autoscaler, part: str) -> ComplaintMatcher[Aut
         for name, word in NAMES.items():
             if not _same(view.targets.get(name, ""), wanted[name]):
                 found.append(f"target of {word} is {view.targets.get(name) or 'not set'} instead of {wanted[name]}")
+        found += [f"{way} is switched off (selectPolicy: Disabled)" for way in view.barred]
         # Each target can make the application grow, and the one that asks for most decides.
         return found + [f"a further target of {NAMES.get(name, name)} was not agreed" for name in view.further]
 

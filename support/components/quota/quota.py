@@ -103,6 +103,8 @@ class ResourceQuota(Agreement):
         if not self._for_everybody:
             return ["there is no budget at all"]
         found = _differences("the budget", self.hard, amounts(self.profile.quota))
+        names = " and ".join(quota["metadata"]["name"] for quota in self._for_everybody)
+        found += [f"the budget is set by the ResourceQuota {names}"] if found else []
         agreed = agreed_sizes(self.profile)
         rows = {"max": agreed.max, "default": agreed.default, "defaultRequest": agreed.default_request}
         for name, figures in rows.items():

@@ -367,3 +367,10 @@ def test_the_chart_shows_demand_sizes_and_answers() -> None:
         assert text in svg
     assert "#3b6fd4" not in svg.partition("</style>")[2]  # every ink has its dark counterpart
     assert len(svg) < 200_000  # bytes: kept with every scenario
+
+
+@pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])
+def test_an_autoscaler_that_may_not_scale_is_not_as_agreed(way: str) -> None:
+    body = {**HPA, "spec": {**HPA["spec"], "behavior": {way: {"selectPolicy": "Disabled"}}}}
+    told = autoscaler.holds_what_was_agreed(AGREED, "Deployment django").complaints(autoscaler.view_of(body, FRESH, []))
+    assert told == [f"{way} is switched off (selectPolicy: Disabled)"]

@@ -253,3 +253,23 @@ def test_causes_stand_right_below_the_owners_line_of_every_red_result() -> None:
     assert explained(Outcome(PASSED), ["a"]) == Outcome(PASSED)
     many = explained(red, [str(number) for number in range(20)]).message.splitlines()
     assert many.index("Last seen: x") < 10
+
+
+@pytest.mark.parametrize(
+    ("name", "port", "told"),
+    [
+        ("front", {"number": 80}, ""),
+        ("front", {"name": "http"}, ""),
+        ("front", {"number": 8099}, "the Ingress shop leads to port 8099 of the Service front, which has no such port"),
+        ("back", {"number": 80}, "the Ingress shop leads to port 80 of the Service back, which does not exist"),
+    ],
+)
+def test_an_ingress_that_leads_nowhere_is_a_cause(name: str, port: dict[str, object], told: str) -> None:
+    paths = {"paths": [{"backend": {"service": {"name": name, "port": port}}}]}
+    rules = [{"host": host, "http": paths} for host in (SHOP.site.host, "of.somebody.else")]
+    system: Any = shop()
+    system.cluster.lists["ingresses"] = [{"metadata": {"name": "shop"}, "spec": {"rules": rules}}]
+    system.cluster.lists["services"] = [
+        {"metadata": {"name": "front"}, "spec": {"ports": [{"name": "http", "port": 80}]}}
+    ]
+    assert [one for one in diagnosis.known_causes(system) if "Ingress" in one] == ([told] if told else [])

@@ -41,6 +41,7 @@ BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
     (lambda: budget_of(seen_quota(pods=None)), "the budget has pods nothing instead of 30"),
     (lambda: budget_of(seen_quota(ingresses="3")), "the budget has ingresses 3 instead of nothing"),
     (lambda: budget_of(seen_quota(), seen_quota(pods="25")), "the budget has pods 25 instead of 30"),
+    (lambda: budget_of(seen_quota(), {**seen_quota(pods="5"), "metadata": {"name": "cap"}}), "ResourceQuota q and cap"),
     (lambda: budget_of(), "there is no budget at all"),
     (lambda: budget_of(seen_quota(), IDLE), "a budget of its own for BestEffort was not agreed"),
     (lambda: budget_of(IDLE), "there is no budget at all"),
