@@ -8,6 +8,7 @@ import secrets
 import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -87,8 +88,7 @@ class Observer:
 
     def nodes(self) -> list[str]:
         """Machines with a ready agent; those of the control plane, which no fault hits, come first."""
-        control = {node["metadata"]["name"] for node in self._cluster.list("nodes", labels=_CONTROL_PLANE)}
-        return sorted(self._pods(), key=lambda node: (node not in control, node))
+        return self._in_order(self._pods())
 
     def ask_http(
         self,
@@ -185,10 +185,18 @@ class Observer:
 
     def _agent(self, node: str | None) -> Agent:
         pods = self._pods()
-        wanted = node or next(iter(self.nodes()), "")
+        wanted = node or next(iter(self._in_order(pods)), "")
         if wanted not in pods:
             raise ObserverError(f"no agent of the observer is ready on {wanted or 'any machine'}")
         return Agent(self._cluster, wanted, pods[wanted])
+
+    def _in_order(self, machines: Collection[str]) -> list[str]:
+        return sorted(machines, key=lambda node: (node not in self._control_plane, node))
+
+    @cached_property
+    def _control_plane(self) -> set[str]:
+        """Asked once: a run puts thousands of questions, and the API server shares its processors with the system."""
+        return {node["metadata"]["name"] for node in self._cluster.list("nodes", labels=_CONTROL_PLANE)}
 
     def _pods(self) -> dict[str, str]:
         """Name of the ready agent's pod by machine."""

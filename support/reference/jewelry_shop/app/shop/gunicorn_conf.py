@@ -1,5 +1,6 @@
 """gunicorn: two processes with threads, the application loaded once before they part."""
 
+import gc
 from typing import Any
 
 from prometheus_client import multiprocess
@@ -7,6 +8,10 @@ from prometheus_client import multiprocess
 from shop.config import config as settings  # `config` is a setting of gunicorn
 from shop.logs import LOGGING
 from shop.places import WAITING
+
+# Loading makes much that stays and little garbage: to look for that takes a quarter of the start, which comes just when
+# the processors are busy.
+gc.disable()
 
 bind = "0.0.0.0:8000"
 worker_class = "gthread"
@@ -18,6 +23,12 @@ worker_tmp_dir = "/run/shop"
 logconfig_dict = LOGGING
 accesslog = None
 control_socket_disable = True
+
+
+def when_ready(_server: Any) -> None:
+    """What is loaded by now is never looked through again: no long pauses, and the processes go on sharing it."""
+    gc.freeze()
+    gc.enable()
 
 
 def post_worker_init(_worker: Any) -> None:
