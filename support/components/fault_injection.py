@@ -140,6 +140,16 @@ def injector(world: World) -> Injector:
     return made
 
 
+def warm_up(world: World) -> None:
+    """Waits until all is at rest, and then until customers are served steadily. Raises as `injector` and Traffic do.
+
+    In this order: the look at everything takes seconds of busy processors, and a customer who is turned away between
+    the steady ones and the fault spoils the verdict.
+    """
+    injector(world)
+    world.traffic.warm_up(world.suite.limits.warm_up)
+
+
 def _await_departures(world: World) -> None:
     """Instances that a release has just replaced leave within the time that each was given for it.
 

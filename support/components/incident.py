@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Self
 
-from support.components.fault_injection import after_a_loss, injector
+from support.components.fault_injection import after_a_loss, injector, warm_up
 from support.components.installation import Installation
 from support.components.traffic import Traffic
 from support.components.workloads.workloads import Pod
@@ -290,7 +290,7 @@ def let_happen(
     if traffic is None or any(one.fault.seconds for one in ready.open):
         runs = [traffic.run, *traffic.others] if traffic else []
         return ready.inject(fault, runs, hit, alongside=alongside)
-    traffic.warm_up(world.suite.limits.warm_up)
+    warm_up(world)
     incident = PartHit(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
     world.incident = incident.strike(fault, hit=hit, alongside=alongside)
     return incident.injection

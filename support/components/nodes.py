@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from support.cluster import Json, control_plane
 from support.cluster.workloads import claims_of
-from support.components.fault_injection import injector, node_faults, shaken_by_loss_of
+from support.components.fault_injection import injector, node_faults, shaken_by_loss_of, warm_up
 from support.components.incident import Figure, Incident
 from support.components.installation import Installation
 from support.components.postgres import failures
@@ -168,7 +168,7 @@ def cut_power(world: World) -> LostNode:
     system, traffic, node = world.installation, world.traffic, world.things.get(Node)
     entrances = {name: address for name, address in system.entrances.items() if name != node.name}
     left = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in entrances.items()}  # as probes are called
-    traffic.warm_up(world.suite.limits.warm_up)
+    warm_up(world)
     traffic.look_through(left)
     for name in left:
         traffic.others[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)

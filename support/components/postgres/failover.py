@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Self
 
+from support.components.fault_injection import warm_up
 from support.components.incident import Figure, Incident, Judged, judge_after_end
 from support.components.leaders import refuse_loss
 from support.components.postgres.cluster import ClusterView
@@ -49,7 +50,7 @@ class Failover(Incident):
         if system.database.manager.timing(system.database.view(Deadline(_LOOK_S)).settings, system.clients()).paused:
             raise Broken(f"The database would not come back by itself, so nothing was stopped.\nSeen:      {PAUSED}")
         refuse_loss(world, system.database)
-        world.traffic.warm_up(world.suite.limits.warm_up)
+        warm_up(world)
         view = system.database.view(Deadline(_LOOK_S))
         if view.leader is None or not view.timeline:
             raise Unknown(f"nobody leads the database before the fault: {view}")

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Self
 
+from support.components.fault_injection import warm_up
 from support.components.incident import Figure, Incident, keeps_the_promise
 from support.components.leaders import refuse_loss
 from support.components.redis.cluster import CacheView, Watcher, Watchers, alone, blind_watchers
@@ -40,7 +41,7 @@ class MasterFailover(Incident):
     def begin(cls, world: World) -> Self:
         """Before the fault, with enough writes confirmed. Raises Unknown when there is no master."""
         refuse_loss(world, world.installation.cache)
-        world.traffic.warm_up(world.suite.limits.warm_up)
+        warm_up(world)
         view = world.installation.cache.view()
         if view.master is None:
             raise Unknown(f"the cache has no master before the fault: {view}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from support.components.fault_injection import injector
+from support.components.fault_injection import injector, warm_up
 from support.components.installation import Installation
 from support.components.workloads.workloads import Pod, Workload
 from support.evidence.attach import attach_table
@@ -40,7 +40,7 @@ def hang_one(world: World, part: str) -> Hanging:
     system, traffic = world.installation, world.traffic
     if part != system.application:
         raise Unknown(f"only of the {system.application} it is known who receives requests: no {part} can hang here")
-    traffic.warm_up(world.suite.limits.warm_up)
+    warm_up(world)
     application = system.the(Workload, system.application)
     pods = application.ready_pods()
     if len(pods) < 2:  # the others have to serve

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from support.cluster import Json
-from support.components.fault_injection import injector
+from support.components.fault_injection import injector, warm_up
 from support.components.incident import let_happen
 from support.components.installation import Installation
 from support.components.postgres.cluster import Postgres
@@ -88,8 +88,7 @@ def begin_to_count(world: World) -> None:
     """What customers get, if there are any, counts from the first instance on that is taken away or replaced."""
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
-        injector(world)  # its look at everything takes seconds, and who is turned away in them says nothing of a fault
-        traffic.warm_up(world.suite.limits.warm_up)
+        warm_up(world)
         world.things.put(Taken(traffic.run.mark("taken")))
 
 
