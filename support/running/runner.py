@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 import sys
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +23,7 @@ from support.paths import project_dir
 from support.platforms import choice
 from support.running.again import leave_out
 from support.running.order import is_chosen
+from support.running.subjects import subject_of
 from support.running.tags import refuse_unknown, refuse_unknown_tags, tags_in
 from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
 
@@ -118,7 +120,18 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def run_all(self) -> bool:
         """Runs the features of this runner; whether the run has failed."""
+        for feature in (one for one in self.features if subject_of(one).missing):
+            feature.run = partial(self._unprinted, feature.run)
         return bool(super().run_model())
+
+    def _unprinted(self, run: Callable[[Any], bool], runner: Any) -> bool:
+        """What nobody promises is skipped in the report; on the console it would bury what was asked for."""
+        formatters = runner.formatters
+        runner.formatters = [one for one in formatters if not one.stdout_mode]
+        try:
+            return run(runner)
+        finally:
+            runner.formatters = formatters
 
     def feature_locations(self) -> list[Any]:
         """The files to run. One that cannot be read refuses the run, unless nothing in it can have been asked for."""

@@ -212,5 +212,6 @@ def test_both_runners_run_every_subject_and_hide_no_red_one(tmp_path: Path, runn
     }
     assert any("hello-dd is not delivered" in one.get("statusDetails", {}).get("message", "") for one in told)
     assert "Skipped: hello-dd is not delivered" in ended.stdout
+    assert ended.stdout.count("Feature: Failover") == 2, "what nobody promises is not printed"
     failures = re.findall(r'<testsuite name=.*failures="(\d)"', (tmp_path / "run/TESTS-holdfast.xml").read_text())
     assert sorted(failures) == ["0", "0", "1"], "one suite for each"
