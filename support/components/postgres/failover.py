@@ -25,7 +25,7 @@ _LOST_COPY = "B5"  # the bar of an incident in which writes wait for a copy
 # Bars that name themselves what takes longest, since it need not be the lease: planned handover, lost follower, cold
 # start, takeover by an operator.
 _NO_LEASE_ALONE = ("B3", _LOST_COPY, "B13", "B18")
-_DIRECT_NEEDED = 80  # confirmed direct writes: at ten per second as long as the 200 sales at twenty take, less a fifth
+_DIRECT_NEEDED = 80  # confirmed direct writes: at five per second as long as the 200 sales at ten take, less a fifth
 _LOOK_S = 10.0  # seconds for one look at the whole cluster
 
 

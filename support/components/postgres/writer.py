@@ -8,14 +8,16 @@ from support.components.workloads.workloads import Pod
 from support.observers.plan import DirectProbe, ProbePlan
 
 _RATE = 10.0  # writes per second: new connections, each costs the leader a process
+# Beside other writers, who tell the time more finely. Ten took a seventh of two slow processors, which then were full.
+_BESIDE_RATE = 5.0
 
 
-def direct_probe(system: Installation, name: str, host: str, ledger: str) -> DirectProbe:
+def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
     """Writes into the suite's own table, on a new connection each time."""
     database = system.database
     account, password = database.entry.account, system.secret(database.entry.account.secret)
     where = (host, account.user, password, account.database, ledger)
-    return DirectProbe(name, _RATE, *where, table=database.table, port=database.entry.port)
+    return DirectProbe(name, rate, *where, table=database.table, port=database.entry.port)
 
 
 def write(system: Installation) -> Traffic:
@@ -24,7 +26,7 @@ def write(system: Installation) -> Traffic:
     # Before there is anything to remove; undone after the writers have ended and the database is whole again.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     database.own_table.make(ledger)
-    probe = direct_probe(system, DIRECT, database.leader_address, ledger)
+    probe = direct_probe(system, DIRECT, database.leader_address, ledger, _RATE)
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
     return Traffic(run, ledger, DIRECT, who="programs", written="writes", members=database)

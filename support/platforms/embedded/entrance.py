@@ -57,7 +57,8 @@ def adapted(document: dict[str, Any]) -> dict[str, Any]:
             name = "envoy" if "envoy" in container["image"] else "contour"
             container |= {"image": f"localhost/holdfast/{name}:1", "imagePullPolicy": "Never"}
             if "serve" in container.get("args", ()):
-                container["args"].append(f"--ingress-class-name={','.join(_CLASSES)}")
+                # There is one, see `beside`.
+                container["args"] += [f"--ingress-class-name={','.join(_CLASSES)}", "--disable-leader-election"]
             if "readinessProbe" in container:
                 container["readinessProbe"] |= _LOOKED_AT
             container["resources"] = {"requests": {"cpu": "10m", "memory": "30Mi"}}

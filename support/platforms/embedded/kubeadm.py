@@ -89,7 +89,11 @@ def init_settings(node: Node, token: str) -> str:
         # The disk is the host's, where any other program may hold up a write for a second: what is written is in the
         # memory of the host, which outlives every machine (see node/volume.sh).
         "etcd": {"local": {"extraArgs": _arguments(unsafe_no_fsync="true")}},
-        "controllerManager": {"extraArgs": _arguments(node_monitor_grace_period=f"{NOT_READY_AFTER_S}s")},
+        # There is one of each. An election would only end them on busy processors, and delay them after a power cut.
+        "controllerManager": {
+            "extraArgs": _arguments(node_monitor_grace_period=f"{NOT_READY_AFTER_S}s", leader_elect="false")
+        },
+        "scheduler": {"extraArgs": _arguments(leader_elect="false")},
     }
     return yaml.safe_dump_all([init, cluster, kubelet_settings()])
 
@@ -127,7 +131,9 @@ def kubelet_settings(nodes: int = 1) -> Document:
             "nodefs.inodesFree": "0%",
             "imagefs.available": "0%",
         },
-        "nodeStatusUpdateFrequency": "4s",  # four signs of life within the 16 s above
+        "nodeLeaseDurationSeconds": NOT_READY_AFTER_S,  # renewed four times in it
+        "nodeStatusUpdateFrequency": "4s",  # a change is told as quickly
+        "nodeStatusReportFrequency": "5m",  # stock, but only as long as the line above is not given
         "systemReserved": reserved,
         # A container that was killed comes back after 5 s at most, however often (stock: 10 s, doubling to 5 min): the
         # tests kill on purpose, and a back-off earned by an earlier run would be measured as the shop's slowness.

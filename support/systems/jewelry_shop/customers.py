@@ -20,7 +20,7 @@ if TYPE_CHECKING:  # the shop knows its customers
 
 SALES, LOOKS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs", "page", "ready", "alive"
 
-_INSTANCE_RATE = 6.0  # sales per second at the instances in turn: two per second for each of three
+_INSTANCE_RATE = 3.0  # sales per second at the instances in turn: one per second for each of three
 _WORK_RATE = 2.0  # valuations per second: every worker gets some within a few seconds
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
 _BUYERS = 0.2  # of the customers buy, the others look

@@ -38,6 +38,10 @@ cp /opt/holdfast/containerd.toml /etc/containerd/config.toml
 
 for name in kubeadm kubectl kubelet kube-proxy; do ln -sf /opt/holdfast/kube "/usr/local/bin/$name"; done
 
+# Programs that mostly wait: with several threads Go spends much of their time on waking the others. And half as many
+# searches for garbage (stock: 100).
+export GOMAXPROCS=1 GOGC=200
+
 log=/var/log/holdfast
 mkdir -p "$log"
 keep() {  # name, file that must exist first, command...: started again a second after it ended
