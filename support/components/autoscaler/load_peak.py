@@ -79,6 +79,7 @@ def prepare(world: World) -> None:
     Raises Broken when it does not come down to it by itself.
     """
     system, smallest = world.installation, world.installation.profile.autoscaler.min
+    _ = system.observer  # on a new cluster it brings the suite's namespace, in which the generator lies
     world.things.put(load_generator.provide(system.cluster, system.profile.observer, Steps()))
     sampler = Sampler(system, requested_cores(system))
     matcher = is_of_size(smallest)
