@@ -76,6 +76,8 @@ def open_fault_desk(
     lease.refuse_beside_another()
     janitor.ensure(cluster, profile.observer, profile.cluster.namespace, limits.observer_ready, machines=machines)
     lease.acquire()
+    with contextlib.suppress(ApiError):  # then its first fault notes it
+        history.remember(cluster, "nothing yet", None, run)
     return Desk(cluster, FaultRunner(cluster, guards, run, lease.demand), lease)
 
 

@@ -102,7 +102,7 @@ def try_every_needed_way(system: Installation) -> ConnectionAttempts:
 
 def strangers_outside(system: Installation) -> Callers:
     """Four strangers: nobody's child, two in the colours of the shop, and one in the suite's own house."""
-    strangers = Strangers(system.cluster, system.run, system.clean_up, system.profile.observer.image)
+    strangers = Strangers(system.cluster, system.run, system.clean_up, system.profile.observer)
     outside = strangers.namespace()
     observer = {"holdfast.dev/role": "observer"}
     database, cache = next(iter(system.profile.postgres)), next(iter(system.profile.redis))
@@ -120,7 +120,7 @@ def strangers_outside(system: Installation) -> Callers:
 
 def stranger_inside(system: Installation) -> Callers:
     """One stranger in the shop's own space, free to call anybody: only the stores' own policies stand in the way."""
-    strangers = Strangers(system.cluster, system.run, system.clean_up, system.profile.observer.image)
+    strangers = Strangers(system.cluster, system.run, system.clean_up, system.profile.observer)
     found = strangers.add_free("a stranger inside the shop", system.namespace, "inside")
     strangers.wait([found])
     return Callers([_as_caller(found)])

@@ -15,6 +15,7 @@ from support.errors import ExitCode, Refusal
 from support.faults import intents
 from support.faults.guards import Guards, Reach
 from support.faults.intents import ByItself, ByPatch, Intent, Remedy
+from support.faults.proof import FaultFailed
 from support.observers.run import ObserverError
 from support.waiting import SYSTEM_CLOCK
 
@@ -166,7 +167,7 @@ class FaultRunner:
             # Its time counts from now, and it has no timer of its own: the janitor would end it too early.
             if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
                 intents.postpone(self._cluster, intent, took)
-            proof = fault.verify_injected(self._cluster, within)
+            proof = self._prove(fault, within)
         except BaseException:
             self._undo(fault, intent.name)
             raise
@@ -177,15 +178,24 @@ class FaultRunner:
     def demand_effect(self) -> None:
         """Raises Refusal when somebody else has put back what a fault of this run has changed, before its time."""
         for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
-            changed = [one for one in injection.fault.remedies() if isinstance(one, ByPatch)]
-            with contextlib.suppress(ApiError):  # then nobody knows, and whoever looks next is told
-                for one in changed:
-                    if one.is_done(self._cluster):
-                        raise Refusal(
-                            f"Not judged: somebody else has put {one.name} back, as GitOps does.",
-                            "Let nobody change the system during a run: pause its syncing.",
-                            ExitCode.IN_THE_WAY,
-                        )
+            _refuse_put_back(self._undone(injection.fault))
+
+    def _prove(self, fault: Fault, within: float) -> str:
+        until = SYSTEM_CLOCK.now() + fault.seconds + _MENDED_AFTER_S  # from then on it may have been the janitor
+        unchanged = self._undone(fault)
+        try:
+            return fault.verify_injected(self._cluster, within)
+        except FaultFailed:
+            if SYSTEM_CLOCK.now() < until:
+                _refuse_put_back([name for name in self._undone(fault) if name not in unchanged])
+            raise
+
+    def _undone(self, fault: Fault) -> list[str]:
+        """What the fault changes and is as before now."""
+        try:
+            return [one.name for one in fault.remedies() if isinstance(one, ByPatch) and one.is_done(self._cluster)]
+        except ApiError:  # then nobody knows, and whoever looks next is told
+            return []
 
     def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
         """Ends a fault now, proves that it is over, and takes its intent away; what was seen, in words."""
@@ -228,3 +238,12 @@ def _mark(marking: Sequence[Marker], name: str) -> None:
     for marker in marking:
         with contextlib.suppress(ObserverError):  # cut off by the fault itself
             marker.mark(name)
+
+
+def _refuse_put_back(names: Sequence[str]) -> None:
+    if names:
+        raise Refusal(
+            f"Not judged: somebody else has put {names[0]} back, as GitOps does.",
+            "Let nobody change the system during a run: pause its syncing.",
+            ExitCode.IN_THE_WAY,
+        )

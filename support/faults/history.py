@@ -34,11 +34,12 @@ class Span:
 
 
 def remember(
-    cluster: Cluster, target: str, seconds: float, run: str = "", clock: Callable[[], float] | None = None
+    cluster: Cluster, target: str, seconds: float | None, run: str = "", clock: Callable[[], float] | None = None
 ) -> None:
     """Notes that a run is about to break something for so long; forgets what is older than a day.
 
-    By the cluster's clock, as everything that ends there; another `clock` tells of what is over already.
+    By the cluster's clock, as everything that ends there; another `clock` tells of what is over already. Without
+    `seconds` nothing is broken yet: the note only says whose belongings are to be removed if the run dies.
     """
     now = clock() if clock else cluster.now().timestamp()
     old = _read(cluster)
@@ -54,8 +55,8 @@ def remember(
 
 def spans(cluster: Cluster) -> Sequence[Span]:
     """When the suite was breaking something in the last day."""
-    notes = _read(cluster) or {}
-    return [Span(float(key), float(key) + float(json.loads(text)["seconds"])) for key, text in notes.items()]
+    lengths = {float(key): json.loads(text)["seconds"] for key, text in (_read(cluster) or {}).items()}
+    return [Span(begin, begin + float(seconds)) for begin, seconds in lengths.items() if seconds is not None]
 
 
 def ended_well(cluster: Cluster, run: str) -> None:
@@ -67,7 +68,7 @@ def ended_well(cluster: Cluster, run: str) -> None:
 
 
 def unfinished_runs(cluster: Cluster) -> set[str]:
-    """Runs of the last day that have broken something and have not ended well: dead ones, and one that lives."""
+    """Runs of the last day that were to break something and have not ended well: dead ones, and one that lives."""
     return {str(json.loads(text).get("run", "")) for text in (_read(cluster) or {}).values()} - {""}
 
 

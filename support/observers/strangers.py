@@ -10,7 +10,8 @@ from hamcrest import equal_to
 
 from support.cluster import Cluster, Json
 from support.cluster.workloads import is_ready, not_started
-from support.observers.install import RESTRICTED, RESTRICTED_POD
+from support.observers.install import NAMESPACE, RESTRICTED, RESTRICTED_POD
+from support.profiles.observer import Source
 from support.waiting import Broken, Deadline, Unknown, eventually
 
 _READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
@@ -35,7 +36,7 @@ class Strangers:
     cluster: Cluster
     run: str
     clean_up: CleanUp
-    image: str  # the observer's
+    source: Source  # the observer's
     _mark: str = field(default_factory=lambda: secrets.token_hex(3))  # bytes; tells scenarios of one run apart
 
     def namespace(self) -> str:
@@ -50,7 +51,7 @@ class Strangers:
         """One pod that is not ready yet; it answers on ECHO_PORT. Without `labels` it carries none."""
         name = f"stranger-{word}-{self._mark}"
         self.clean_up(f"remove {name}", lambda: self.cluster.delete("pods", name, namespace, grace=0))
-        self.cluster.create("pods", _pod(name, self.image, labels or {}), namespace)
+        self.cluster.create("pods", _pod(name, self._source_in(namespace, name), labels or {}), namespace)
         return Stranger(title, namespace, name)
 
     def add_free(self, title: str, namespace: str, word: str) -> Stranger:
@@ -82,6 +83,16 @@ class Strangers:
             raise Unknown(str(error)) from error
         return {one.name: str(self._body(one)["status"]["podIP"]) for one in strangers}
 
+    def _source_in(self, namespace: str, name: str) -> Source:
+        """A pod can use the Secrets of its own namespace only: elsewhere it gets a copy under its own name."""
+        if not self.source.pull_secret or namespace == NAMESPACE:
+            return self.source
+        key = self.cluster.get("secrets", self.source.pull_secret, NAMESPACE)
+        copy = {"apiVersion": "v1", "kind": "Secret", "type": key["type"], "data": key["data"]}
+        self.clean_up(f"remove the pull secret of {name}", lambda: self.cluster.delete("secrets", name, namespace))
+        self.cluster.create("secrets", {**copy, "metadata": _meta(name, {})}, namespace)
+        return self.source.model_copy(update={"pull_secret": name})
+
     def _body(self, one: Stranger) -> Json:
         return self.cluster.get("pods", one.name, one.namespace)
 
@@ -94,10 +105,10 @@ def _policy(name: str, spec: Json) -> Json:
     return {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": _meta(name, {}), "spec": spec}
 
 
-def _pod(name: str, image: str, labels: Mapping[str, str]) -> Json:
+def _pod(name: str, source: Source, labels: Mapping[str, str]) -> Json:
     container = {
         "name": "stranger",
-        "image": image,
+        "image": source.image,
         "imagePullPolicy": "IfNotPresent",
         "command": ["python3", "-B", "-m", "http.server", "--directory", "/opt", str(ECHO_PORT)],
         "readinessProbe": {"tcpSocket": {"port": ECHO_PORT}, "periodSeconds": 1, "timeoutSeconds": 2},
@@ -114,5 +125,6 @@ def _pod(name: str, image: str, labels: Mapping[str, str]) -> Json:
         "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},
         "securityContext": RESTRICTED_POD,
         "containers": [container],
+        **source.opening(),
     }
     return {"apiVersion": "v1", "kind": "Pod", "metadata": _meta(name, labels), "spec": spec}

@@ -14,6 +14,7 @@ from support.cleaning import CleanUps
 from support.clients.ways import Outcome, Way, knock
 from support.cluster import Cluster
 from support.observers.strangers import ECHO_PORT, Strangers
+from support.profiles.observer import Source
 from support.waiting import Broken, Deadline, Unknown, eventually
 
 _EFFECT_S = 15.0  # seconds that any platform gets to enforce a new policy; ours takes less than one
@@ -22,14 +23,14 @@ _NOT_ENFORCED = "fences are not enforced here: a connection that a policy forbid
 
 
 @cache
-def lacking(cluster: Cluster, run: str, image: str) -> str:
-    """Why fences cannot be judged here; empty when they are enforced. Asked once in a run, by pods of this image.
+def lacking(cluster: Cluster, run: str, source: Source) -> str:
+    """Why fences cannot be judged here; empty when they are enforced. Asked once in a run, by pods from this source.
 
     Raises Unknown when not even a permitted connection can be made.
     """
     clean_ups = CleanUps()
     try:
-        return judge(_attempts(Strangers(cluster, run, clean_ups.add, image)))
+        return judge(_attempts(Strangers(cluster, run, clean_ups.add, source)))
     finally:
         clean_ups.run()
 

@@ -68,7 +68,7 @@ class Needs:
     def _network_policies(self) -> str:
         if told := self._profile.lacking("network_policies"):
             return told
-        return fence_gate.lacking(self._cluster, self._run, self._profile.observer.image)
+        return fence_gate.lacking(self._cluster, self._run, self._profile.observer)
 
     def _sized_volumes(self) -> str:
         """Where nobody can be asked, nothing is lacking: the fault itself refuses a volume without a size."""

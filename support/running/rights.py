@@ -116,6 +116,7 @@ def _places(profile: Profile) -> dict[str, str | None]:
     places |= {section: home for section in ("web", "quota") if getattr(profile, section)}
     databases = profile.postgres.values()
     places |= {key: home for key in ("backup", "cnpg") if any(getattr(one, key) for one in databases)}
+    places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
     for site in profile.web.values():
         if not (site.address or site.service):
             places["entrance"] = site.entrance

@@ -1,7 +1,8 @@
 # What the suite asks of a cluster: `holdfast rights` prints it as roles, a run asks for it before it
 # begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
 # Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's;
-# `web`, `quota`, `backup` and `cnpg` are `system` again, for a profile that has such a section.
+# `web`, `quota`, `backup` and `cnpg` are `system` again, for a profile that has such a section; `pull_secret` and
+# `own_pull_secret` are `cluster` and `own` again, for a profile that names one.
 
 look:  # every run: read the system, ask it from inside, bring the observer
   cluster:
@@ -56,6 +57,10 @@ fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of
     create delete: [namespaces, networkpolicies]
     get create delete: [pods]
     get create: [pods/exec]
+  pull_secret:  # each stranger gets a copy
+    create delete: [secrets]
+  own_pull_secret:
+    get: [secrets]
 
 machines:  # scenarios tagged @needs.node_power or @needs.node_network: the janitor looks whether machines are back
   cluster:

@@ -26,7 +26,7 @@ from support.progress import Steps
 from support.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from support.world import World
 
-_EVERY_S = 1.0  # seconds between two samples
+_EVERY_S = 2.0  # seconds between two samples: each takes from the processors that the customers need
 _LONGEST_PAUSE_S = 15.0  # without a sample: the autoscaler moves every 15 s, so a size in between would be seen
 _PLATEAU_S = 40.0  # seconds at the end of the load peak in which demand and size have settled: two figures, two looks
 _STARTING_S = 60.0  # seconds for a generator to start and to end beside the load peak itself
@@ -156,7 +156,7 @@ def _make_larger(world: World, story: LoadPeakStory, rate: int, seconds: float) 
 
 
 def _sample(world: World, sampler: Sampler, enough: Callable[[Sample], bool], within: float, reason: str) -> Sample:
-    """Samples every second until it is enough. Raises Unknown when that does not come."""
+    """Samples again and again until it is enough. Raises Unknown when that does not come."""
     over: ComplaintMatcher[Sample] = without_complaints("the end", lambda one: [] if enough(one) else [str(one)])
     try:
         return _looking(world, sampler, over, within, reason, must_take_it=True)

@@ -57,16 +57,24 @@ def read_pod(body: Json) -> Pod:
         ready=bool(ready),
         revision=labels.get("pod-template-hash") or labels.get("controller-revision-hash", ""),
         labels=labels,
-        restarts=sum(int(entry.get("restartCount", 0)) for entry in status.get("containerStatuses", [])),
+        restarts=sum(int(entry.get("restartCount", 0)) for entry in _lasting(body)),
         leaving="deletionTimestamp" in metadata,
         trouble=not_started(status),
-        last_end=_last_end(status),
+        last_end=_last_end(body),
         ready_since=str(ready[0].get("lastTransitionTime", "")) if ready else "",
     )
 
 
-def _last_end(status: Json) -> str:
-    for entry in status.get("containerStatuses", []):
+def _lasting(body: Json) -> list[Json]:
+    """The status of each container that runs as long as its pod; sidecars may be listed among the init containers."""
+    status, early = body.get("status", {}), body.get("spec", {}).get("initContainers", [])
+    sidecars = {one["name"] for one in early if one.get("restartPolicy") == "Always"}
+    beside = [entry for entry in status.get("initContainerStatuses", []) if entry["name"] in sidecars]
+    return [*status.get("containerStatuses", []), *beside]
+
+
+def _last_end(body: Json) -> str:
+    for entry in _lasting(body):
         ended = entry.get("lastState", {}).get("terminated")
         if ended:
             words = f"{ended.get('reason', 'ended')}, exit code {ended.get('exitCode', 'unknown')}"

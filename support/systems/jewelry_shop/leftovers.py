@@ -42,7 +42,7 @@ def remove(cluster: Cluster, session: Session, rows: OwnTable, run: str) -> None
 
 
 def dead_runs(cluster: Cluster, run: str) -> set[str]:
-    """Runs that have broken something, have not ended well, and show no life sign that the janitor still cares for.
+    """Runs that were to break something, have not ended well, and show no life sign that the janitor still cares for.
 
     Empty where the account may not look; then only the age of a shop decides.
     """

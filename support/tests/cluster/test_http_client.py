@@ -46,3 +46,11 @@ def test_an_entrance_that_is_called_by_its_address_is_told_the_name_in_the_hands
         PublicWay("https", f"127.0.0.1:{api.port}", "shop.local:443", "run1").send("GET", "/")
         asyncio.run(exchange(f"{api.url}/", "GET", {"Host": "shop.local"}, None, 5.0))
         assert api.called == ["shop.local", "shop.local"]
+
+
+def test_no_connection_is_kept_that_could_hide_an_outage(tmp_path: Path) -> None:
+    with small_api(make_certificate(tmp_path)) as api:
+        entrance = PublicWay("https", f"127.0.0.1:{api.port}", "shop.local", "run1")
+        assert all(entrance.send("GET", "/").status for _ in range(2))
+        assert len(api.called) == 2, "a handshake for each"
+    assert entrance.send("GET", "/").status == 0

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from support.components import recovery
-from support.components.workloads.workloads import PartState, Workload
+from support.components.workloads.workloads import PartState, Workload, read_pod
 from support.tests.components.test_shop_views import POD
 from support.tests.fakes.shop_profile import SHOP
 from support.waiting import Deadline
@@ -83,3 +83,12 @@ def test_an_instance_that_was_restarted_because_its_database_was_away_is_told_as
     before = {"u0": ("database", "db-0", 0), "u1": ("application", "django-1", 0)}
     seen = recovery.Restarts(before, explained={"db-0"}).unexpected(system)
     assert seen == [f"django-1 has restarted 1 times ({why})"]
+
+
+def test_restarts_of_a_sidecar_count_wherever_it_is_listed_and_those_of_a_preparation_do_not() -> None:
+    ended = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
+    early = [{"name": "migrate", "restartCount": 5}, {"name": "proxy", "restartCount": 2, "lastState": ended}]
+    spec = {"initContainers": [{"name": "migrate"}, {"name": "proxy", "restartPolicy": "Always"}]}
+    status = {"initContainerStatuses": early, "containerStatuses": [{"name": "web", "restartCount": 1}]}
+    seen = read_pod({"metadata": {"name": "web-1", "uid": "1"}, "spec": spec, "status": status})
+    assert (seen.restarts, seen.last_end) == (3, "OOMKilled, exit code 137")

@@ -92,6 +92,20 @@ def test_what_somebody_else_has_put_back_is_not_judged(fault: Fault) -> None:
     faults.demand_effect()
 
 
+def test_what_is_put_back_before_it_was_seen_is_not_judged_either(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = deployed()
+    before, verify = cluster.get("deployments", "till", "shop")["spec"], Released.verify_injected
+
+    def too_late(*given: Any) -> str:
+        cluster.objects["deployments", "shop", "till"]["spec"] = before
+        return verify(*given)
+
+    monkeypatch.setattr(Released, "verify_injected", too_late)
+    with pytest.raises(Refusal, match="somebody else has put till back, as GitOps does"):
+        runner(cluster).inject(release(), within=0.1)
+    assert read_all(cluster.as_cluster()) == []
+
+
 def test_a_release_on_top_of_another_one_is_refused() -> None:
     with pytest.raises(Refusal, match="under way already"):
         runner(deployed(updatedReplicas=1)).inject(release(), within=0.1)

@@ -115,6 +115,13 @@ def test_a_run_is_dead_when_it_broke_something_did_not_end_well_and_shows_no_lif
     assert [span.begin for span in history.spans(cluster)] == [1000.0, 1001.0, 1002.0, 1003.0]
 
 
+def test_a_run_that_died_before_its_first_fault_is_dead_too_and_excuses_no_restart() -> None:
+    cluster: Any = Cluster([])
+    history.remember(cluster, "nothing yet", None, "dead", clock=lambda: 1000.0)
+    assert leftovers.dead_runs(cluster, "mine") == {"dead"}
+    assert history.spans(cluster) == []
+
+
 def test_a_run_that_broke_nothing_ends_well_without_a_note() -> None:
     cluster: Any = Cluster([])
     history.ended_well(cluster, "mine")

@@ -9,17 +9,21 @@ from typing import Any
 import pytest
 import yaml
 
+from support.cleaning import CleanUps
 from support.cluster.errors import Unreachable
 from support.equipment import source_of_pods
 from support.errors import Refusal
 from support.faults import janitor
 from support.observers import install, observer
 from support.observers.install import NAMESPACE, NotInstalled
+from support.observers.strangers import Strangers
 from support.profiles import Profile, load_profile
 from support.profiles.observer import Source
+from support.running.rights import rights_of
 from support.suite import Lazy
 from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
+from support.tests.fakes.faults_fakes import FakeCluster
 from support.waiting import Unknown
 
 REFUSED = 'pods "observer-x" is forbidden: violates PodSecurity "restricted:latest"'
@@ -154,6 +158,26 @@ def test_the_pods_come_from_where_the_profile_says(platform: str, told: Source, 
     spec = body["spec"]["template"]["spec"]
     assert [one["image"] for one in spec["containers"]] == [image]
     assert [one["name"] for one in spec.get("imagePullSecrets", [])] == ([told.pull_secret] if told.pull_secret else [])
+
+
+@pytest.mark.parametrize("namespace", [NAMESPACE, "shop"])
+def test_a_stranger_gets_its_image_in_any_namespace_and_leaves_no_secret(namespace: str) -> None:
+    cluster, clean_ups, source = FakeCluster(), CleanUps(), Source(image="own/python", pull_secret="key")
+    key = {"type": "kubernetes.io/dockerconfigjson", "data": {".dockerconfigjson": "e30="}}
+    cluster.put("secrets", {"metadata": {"name": "key"}, **key}, NAMESPACE)
+    before = set(cluster.objects)
+    one = Strangers(cluster.as_cluster(), "run", clean_ups.add, source).add("a stranger", namespace, "plain")
+    (named,) = cluster.get("pods", one.name, namespace)["spec"]["imagePullSecrets"]
+    assert key.items() <= cluster.get("secrets", named["name"], namespace).items()
+    clean_ups.run()
+    assert set(cluster.objects) == before
+
+
+def test_only_a_profile_with_a_pull_secret_asks_for_the_right_to_copy_it() -> None:
+    def kinds(source: Source) -> set[str]:
+        return {right.kind for right in rights_of(shop(source), ["fences"])}
+
+    assert kinds(Source(pull_secret="key")) - kinds(Source()) == {"secrets"}
 
 
 def test_profiles_that_name_several_images_are_refused() -> None:

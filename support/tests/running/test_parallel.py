@@ -279,6 +279,13 @@ def test_stop_ends_the_run_at_the_first_failure(tmp_path: Path) -> None:
     assert "untested" in ran.text
 
 
+def test_a_formatter_that_writes_one_file_is_refused_with_the_other_way(tmp_path: Path) -> None:
+    home = project(tmp_path, {"h0": "all is well"})
+    ran, diary = run(tmp_path, home, "--jobs", "2", "-f", "rerun", "-o", str(tmp_path / "red.txt"))
+    assert (ran.code, diary) == (2, [])
+    assert "holdfast test --failed" in ran.text
+
+
 def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(8)}
     home = project(tmp_path, names)

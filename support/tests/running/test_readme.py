@@ -166,3 +166,13 @@ def test_the_answers_shown_are_those_of_a_run() -> None:
     assert owner
     steps = "\n".join(file.read_text() for file in (ROOT / "steps").glob("*.py"))
     assert owner[1].replace("30 seconds", "{limit}") in steps
+
+
+def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(tmp_path: Path) -> None:
+    script = ROOT / ".ci" / "uv"
+    (version,) = re.findall(r"^version=(.+)", script.read_text(), re.MULTILINE)
+    own = tmp_path / f"holdfast-uv-{version}" / "bin" / "uv"
+    own.parent.mkdir(parents=True)
+    own.symlink_to("/bin/echo")
+    variables = {"PATH": f"{script.parent}:/usr/bin:/bin", "XDG_DATA_HOME": str(tmp_path)}
+    assert subprocess.check_output([script, "sync"], env=variables, timeout=10) == b"sync\n"

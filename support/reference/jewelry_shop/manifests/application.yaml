@@ -72,10 +72,9 @@ spec:
   behavior:
     scaleUp:
       stabilizationWindowSeconds: 0
-      selectPolicy: Max
-      policies:
-        - {type: Percent, value: 100, periodSeconds: 15}
-        - {type: Pods, value: 2, periodSeconds: 15}
+      # One at a time, and the next when the figures are no longer those of its start (10 s to start, 25 s until they are
+      # told): they asked for a fifth instance, whose start met the customers who had piled up during the fourth's.
+      policies: [{type: Pods, value: 1, periodSeconds: 45}]
     scaleDown:
       stabilizationWindowSeconds: 30
       policies: [{type: Pods, value: 1, periodSeconds: 15}]

@@ -1,0 +1,52 @@
+"""The program that makes load: what it tells an entrance, and one load made by several pods."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from support.observers.install import NAMESPACE
+from support.observers.load import LoadPlan, LoadRun
+from support.observers.observer import Observer
+from support.platforms import load_generator
+from support.platforms.embedded.layout import Node
+from support.profiles import load_profile
+from support.profiles.observer import OWN_IMAGE, Source
+from support.progress import Steps
+from support.tests.acceptance.accounts import administrator
+from support.tests.acceptance.conftest import within
+from support.tests.fakes.small_api import make_certificate, small_api
+
+pytestmark = pytest.mark.acceptance
+
+SOON_S = 90.0  # seconds for pods to start, and for a short load
+
+
+def test_an_entrance_that_is_called_by_its_address_is_told_the_name_in_the_handshake(tmp_path: Path) -> None:
+    program, _ = load_generator.built_for(administrator(), Steps())
+    with small_api(make_certificate(tmp_path)) as api:
+        target = {"method": "GET", "url": f"{api.url}/", "header": {"Host": ["shop.local:443"]}}
+        plan = json.dumps({"target": target, "rate": 2, "seconds": 1, "within": 5})
+        subprocess.run([program], env={"LOAD_PLAN": plan}, capture_output=True, check=True)
+        assert set(api.called) == {"shop.local"}
+
+
+def test_load_that_one_pod_may_not_make_is_made_by_several_and_read_as_one() -> None:
+    cluster, source = administrator(), Source(image=OWN_IMAGE, load_per_pod=10)
+    Observer(cluster).ensure(source, SOON_S)  # with the suite's namespace
+    host = {"Host": load_profile("jewelry-shop").site.host}
+    plan = LoadPlan(f"http://{Node(1).address}/nginx-health", rate=30, seconds=20, headers=host)
+    load = LoadRun(cluster, plan, load_generator.provide(cluster, source, Steps()), "several")
+    load.start()
+    try:
+        assert within(SOON_S, load.over), load.held_up()
+        pods, result = cluster.list("pods", NAMESPACE, labels=f"job-name={load.name}"), load.read()
+    finally:
+        load.remove()
+    assert len({pod["spec"]["nodeName"] for pod in pods}) == 3, "each on a machine of its own"
+    assert result.judge().kept, result.judge()
+    assert Counter(one.seq for one in result.attempts)[0] == 3, "the requests of each pod are there"
