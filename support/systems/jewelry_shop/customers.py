@@ -275,12 +275,12 @@ def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
 
 
 # What customers do, and how often in a second. Buying shows by the tenth of a second how long the shop is away; who
-# looks comes more often, so that a minute shows a single one who is turned away, but no more than usual before a rush.
-# Twenty sales a second overload two slow processors: JS-503 and JS-507 then turn red for a healthy shop.
+# looks comes more often, so that two minutes show a single one who is turned away, but not so before a rush. Twenty
+# sales or fifty looks a second overload two slow processors: JS-503, 507 and 802 then turn red for a healthy shop.
 DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
     "buying": (buy, 10.0),
     "looking and buying": (trade, 25.0),
-    "looking at goods": (look, 50.0),
+    "looking at goods": (look, 25.0),
     "looking at goods as usual": (look, 10.0),
     "looking at goods at every instance": (look_at_instances, 5.0),
 }
