@@ -39,7 +39,7 @@ def test_load_that_one_pod_may_not_make_is_made_by_several_and_read_as_one() -> 
     cluster, source = administrator(), Source(image=OWN_IMAGE, load_per_pod=10)
     Observer(cluster).ensure(source, SOON_S)  # with the suite's namespace
     host = {"Host": load_profile("jewelry-shop").site.host}
-    plan = LoadPlan(f"http://{Node(1).address}/nginx-health", rate=30, seconds=20, headers=host)
+    plan = LoadPlan(f"http://{Node(1).address}/health/live/", rate=30, seconds=20, headers=host)
     load = LoadRun(cluster, plan, load_generator.provide(cluster, source, Steps()), "several")
     load.start()
     try:
