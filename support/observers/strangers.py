@@ -81,11 +81,17 @@ class Strangers:
             eventually(observe, equal_to([]), _READY_S, "The suite's own pods must run")
         except Broken as error:  # our own means are not there: that is no broken promise
             raise Unknown(str(error)) from error
+        for one in filter(lambda one: self._needs_copy(one.namespace), strangers):
+            self.cluster.delete("secrets", one.name, one.namespace)  # at once: a run that is killed would leave it
         return {one.name: str(self._body(one)["status"]["podIP"]) for one in strangers}
 
+    def _needs_copy(self, namespace: str) -> bool:
+        """Of the pull secret: a pod can use the Secrets of its own namespace only."""
+        return bool(self.source.pull_secret) and namespace != NAMESPACE
+
     def _source_in(self, namespace: str, name: str) -> Source:
-        """A pod can use the Secrets of its own namespace only: elsewhere it gets a copy under its own name."""
-        if not self.source.pull_secret or namespace == NAMESPACE:
+        """Where the pod of this name comes from; a copy of the pull secret has the pod's name."""
+        if not self._needs_copy(namespace):
             return self.source
         key = self.cluster.get("secrets", self.source.pull_secret, NAMESPACE)
         copy = {"apiVersion": "v1", "kind": "Secret", "type": key["type"], "data": key["data"]}

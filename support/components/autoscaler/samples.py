@@ -1,4 +1,4 @@
-"""The size of the application, look after look: what is desired, what serves, what use and target would give."""
+"""Samples of the application's size: what is desired, what serves, what use and target would give."""
 
 from __future__ import annotations
 

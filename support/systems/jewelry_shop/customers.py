@@ -275,7 +275,7 @@ def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
 
 
 # What customers do, and how often in a second. Buying shows by the tenth of a second how long the shop is away; who
-# looks comes more often, so that two minutes show a single one who is turned away, but not so before a rush. Twenty
+# looks comes more often, so that two minutes give the 3,000 requests of a verdict; before a rush only as usual. Twenty
 # sales or fifty looks a second overload two slow processors: JS-503, 507 and 802 then turn red for a healthy shop.
 DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
     "buying": (buy, 10.0),

@@ -166,9 +166,13 @@ def test_a_stranger_gets_its_image_in_any_namespace_and_leaves_no_secret(namespa
     key = {"type": "kubernetes.io/dockerconfigjson", "data": {".dockerconfigjson": "e30="}}
     cluster.put("secrets", {"metadata": {"name": "key"}, **key}, NAMESPACE)
     before = set(cluster.objects)
-    one = Strangers(cluster.as_cluster(), "run", clean_ups.add, source).add("a stranger", namespace, "plain")
+    strangers = Strangers(cluster.as_cluster(), "run", clean_ups.add, source)
+    one = strangers.add("a stranger", namespace, "plain")
     (named,) = cluster.get("pods", one.name, namespace)["spec"]["imagePullSecrets"]
     assert key.items() <= cluster.get("secrets", named["name"], namespace).items()
+    cluster.objects["pods", namespace, one.name]["status"] = {**ready(yes=True), "phase": "Running", "podIP": "1"}
+    strangers.wait([one])
+    assert {key for key in cluster.objects if key[0] == "secrets"} == before, "also if the run is killed now"
     clean_ups.run()
     assert set(cluster.objects) == before
 

@@ -39,7 +39,7 @@ cp /opt/holdfast/containerd.toml /etc/containerd/config.toml
 for name in kubeadm kubectl kubelet kube-proxy; do ln -sf /opt/holdfast/kube "/usr/local/bin/$name"; done
 
 # Programs that mostly wait: with several threads Go spends much of their time on waking the others. And half as many
-# searches for garbage (stock: 100).
+# garbage collections (stock: 100).
 export GOMAXPROCS=1 GOGC=200
 
 log=/var/log/holdfast
