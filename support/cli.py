@@ -139,13 +139,13 @@ def _prove(options: argparse.Namespace) -> int:
 
 def _halt(_: argparse.Namespace) -> int:
     from support.faults import halt
+    from support.observers import strangers
     from support.platforms import choice
 
     where = choice.settle(Steps().say)
     cluster = where.connect()
-    for line in halt.halt(cluster, where.platform) or [
-        f"no fault is open in context {cluster.context} at {cluster.server}"
-    ]:
+    ended = halt.halt(cluster, where.platform) or [f"no fault is open in context {cluster.context} at {cluster.server}"]
+    for line in [*ended, *strangers.remove_left(cluster, older_than=0)]:
         print(line)
     return ExitCode.OK
 

@@ -119,7 +119,12 @@ def failed_checks(cluster: Cluster, namespace: str, uid: str, probe: str) -> lis
     """Events that tell of the failed "liveness" or "readiness" check of a pod, the latest as the last."""
     found = cluster.list("events", namespace, fields=f"involvedObject.uid={uid}")
     told = [one for one in found if probe in str(one.get("message", "")).lower()]
-    return sorted(told, key=lambda one: str(one.get("lastTimestamp") or one.get("eventTime") or ""))
+    return sorted(told, key=last_told)
+
+
+def last_told(event: Json) -> str:
+    """When an event last happened, in UTC and so that a later time is a greater text; empty when it does not say."""
+    return str(event.get("lastTimestamp") or event.get("eventTime") or "")
 
 
 def _explain(reason: str, message: str) -> str:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from support.cluster.workloads import failed_checks
+from support.cluster.workloads import failed_checks, last_told
 from support.components.installation import Installation
 from support.components.workloads.workloads import Pod, all_pods
 from support.matchers import ComplaintMatcher, without_complaints
 from support.waiting import Deadline
+
+_UNANSWERED = re.compile(r"deadline exceeded|timed? ?out|connection re(fused|set)|EOF", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +56,7 @@ class Restarts:
 
     before: Mapping[str, tuple[str, str, int]]  # uid -> part, name and count
     explained: set[str] = field(default_factory=set)  # names of instances that a fault has hit
+    since: str = ""  # when they were counted, as Kubernetes writes a time
 
     def unexpected(self, system: Installation) -> list[str]:
         """Instances that have restarted although no fault hit them, each with why."""
@@ -66,18 +70,26 @@ class Restarts:
 
     def _dependence(self, system: Installation, pod: Pod) -> str:
         """Which failure made the liveness check of a sound instance fail; empty when that is not why it restarted."""
-        told = [str(one["message"]) for one in failed_checks(system.cluster, system.namespace, pod.uid, "liveness")]
+        told = [
+            str(one["message"])
+            for one in failed_checks(system.cluster, system.namespace, pod.uid, "liveness")
+            if last_told(one) >= self.since
+        ]
         hit = dict.fromkeys(part for part, name, _ in self.before.values() if name in self.explained)
         if not hit or not any("will be restarted" in one for one in told):  # as the machine says that this was why
             return ""
         answers = [one for one in told if "will be restarted" not in one]
-        return f"its liveness check depends on the {' and '.join(hit)}: {'; '.join(answers[:1])}"
+        # A check that was answered has said no. One that was not may have waited, or found an instance that hung.
+        refusals = [one for one in answers if not _UNANSWERED.search(one)]
+        doubt = "" if refusals else ", or the instance could not answer at all"
+        return f"its liveness check depends on the {' and '.join(hit)}{doubt}: {'; '.join((refusals or answers)[:1])}"
 
 
 def count_restarts(system: Installation) -> Restarts:
     """The counts of all instances now."""
     parts = {part: system.parts.pods(part) for part in system.profile.entries}
-    return Restarts({pod.uid: (part, pod.name, pod.restarts) for part, pods in parts.items() for pod in pods})
+    counts = {pod.uid: (part, pod.name, pod.restarts) for part, pods in parts.items() for pod in pods}
+    return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
 
 
 def none_unexpected() -> ComplaintMatcher[Sequence[str]]:

@@ -1,20 +1,26 @@
-"""Pods of the suite that try to get where they must not, in namespaces of the suite or of the system under test."""
+"""Pods of the suite that try to get where they must not, in namespaces of the suite or of the system under test.
+
+All that is made for them belongs to one namespace of theirs, wherever it lies: Kubernetes removes it with that one.
+"""
 
 from __future__ import annotations
 
 import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import datetime
 
 from hamcrest import equal_to
 
 from support.cluster import Cluster, Json
+from support.cluster.errors import Forbidden
 from support.cluster.workloads import is_ready, not_started
 from support.observers.install import NAMESPACE, RESTRICTED, RESTRICTED_POD
 from support.profiles.observer import Source
 from support.waiting import Broken, Deadline, Unknown, eventually
 
 _READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
+_LIFE_S = 600  # seconds after which a stranger ends by itself; no scenario needs one for half as long
 _MARK = "holdfast.dev/stranger"
 ECHO_PORT = 8088
 CleanUp = Callable[[str, Callable[[], None]], None]
@@ -38,36 +44,46 @@ class Strangers:
     clean_up: CleanUp
     source: Source  # the observer's
     _mark: str = field(default_factory=lambda: secrets.token_hex(3))  # bytes; tells scenarios of one run apart
+    _owner: Json = field(default_factory=dict)  # their namespace, once it is made
 
     def namespace(self) -> str:
-        """A namespace of the suite's own."""
+        """Their own namespace, which is made when it is first asked for."""
         name = f"holdfast-strangers-{self._mark}"
-        self.clean_up("remove the strangers' namespace", lambda: self.cluster.delete("namespaces", name))
-        labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run}
-        self.cluster.create("namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": _meta(name, labels)})
+        if not self._owner:
+            self.clean_up("remove the strangers' namespace", lambda: self.cluster.delete("namespaces", name))
+            labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run, _MARK: "home"}
+            kind = {"apiVersion": "v1", "kind": "Namespace"}
+            made = self.cluster.create("namespaces", {**kind, "metadata": {"name": name, "labels": labels}})
+            self._owner = {**kind, "name": name, "uid": made["metadata"]["uid"]}
         return name
+
+    def _create(
+        self, kind: str, name: str, namespace: str, body: Json, labels: Mapping[str, str] | None = None
+    ) -> None:
+        self.namespace()
+        self.clean_up(f"remove {kind}/{name}", lambda: self.cluster.delete(kind, name, namespace, grace=0))
+        metadata = {"name": name, "labels": dict(labels or {}), "ownerReferences": [self._owner]}
+        self.cluster.create(kind, {**body, "metadata": metadata}, namespace)
 
     def add(self, title: str, namespace: str, word: str, labels: Mapping[str, str] | None = None) -> Stranger:
         """One pod that is not ready yet; it answers on ECHO_PORT. Without `labels` it carries none."""
         name = f"stranger-{word}-{self._mark}"
-        self.clean_up(f"remove {name}", lambda: self.cluster.delete("pods", name, namespace, grace=0))
-        self.cluster.create("pods", _pod(name, self._source_in(namespace, name), labels or {}), namespace)
+        self._create("pods", name, namespace, _pod(self._source_in(namespace, name)), labels)
         return Stranger(title, namespace, name)
 
     def add_free(self, title: str, namespace: str, word: str) -> Stranger:
         """As `add`, with a policy that permits it to send anywhere; its only label is the one that policy needs."""
-        name = f"stranger-{word}-{self._mark}"
-        self.clean_up(f"remove the policy of {name}", lambda: self.cluster.delete("networkpolicies", name, namespace))
-        spec = {"podSelector": {"matchLabels": {_MARK: name}}, "policyTypes": ["Egress"], "egress": [{}]}
-        self.cluster.create("networkpolicies", _policy(name, spec), namespace)
-        return self.add(title, namespace, word, {_MARK: name})
+        return self._add_with_policy(title, namespace, word, {"policyTypes": ["Egress"], "egress": [{}]})
 
     def add_fenced(self, title: str, namespace: str, word: str) -> Stranger:
         """As `add`, with a policy that lets nobody in."""
+        return self._add_with_policy(title, namespace, word, {"policyTypes": ["Ingress"]})
+
+    def _add_with_policy(self, title: str, namespace: str, word: str, rules: Json) -> Stranger:
         name = f"stranger-{word}-{self._mark}"
-        spec = {"podSelector": {"matchLabels": {_MARK: name}}, "policyTypes": ["Ingress"]}
-        self.clean_up(f"remove the policy of {name}", lambda: self.cluster.delete("networkpolicies", name, namespace))
-        self.cluster.create("networkpolicies", _policy(name, spec), namespace)
+        spec = {"podSelector": {"matchLabels": {_MARK: name}}, **rules}
+        policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "spec": spec}
+        self._create("networkpolicies", name, namespace, policy)
         return self.add(title, namespace, word, {_MARK: name})
 
     def wait(self, strangers: Sequence[Stranger]) -> dict[str, str]:
@@ -95,23 +111,35 @@ class Strangers:
             return self.source
         key = self.cluster.get("secrets", self.source.pull_secret, NAMESPACE)
         copy = {"apiVersion": "v1", "kind": "Secret", "type": key["type"], "data": key["data"]}
-        self.clean_up(f"remove the pull secret of {name}", lambda: self.cluster.delete("secrets", name, namespace))
-        self.cluster.create("secrets", {**copy, "metadata": _meta(name, {})}, namespace)
+        self._create("secrets", name, namespace, copy)
         return self.source.model_copy(update={"pull_secret": name})
 
     def _body(self, one: Stranger) -> Json:
         return self.cluster.get("pods", one.name, one.namespace)
 
 
-def _meta(name: str, labels: Mapping[str, str]) -> Json:
-    return {"name": name, "labels": dict(labels)}
+def remove_left(cluster: Cluster, older_than: float = _LIFE_S) -> list[str]:
+    """Removes the strangers that killed runs have left, if they were made so many seconds ago; a sentence for each.
+
+    Nothing under an account that may not look for them: it cannot have made any.
+    """
+    try:
+        found = [one["metadata"] for one in cluster.list("namespaces", labels=f"{_MARK}=home")]
+    except Forbidden:
+        return []
+    now = cluster.now()
+    left = [
+        one
+        for one in found
+        if "deletionTimestamp" not in one
+        and (now - datetime.fromisoformat(one["creationTimestamp"])).total_seconds() >= older_than
+    ]
+    for one in left:
+        cluster.delete("namespaces", one["name"])
+    return [f"{one['name']} (run {one['labels']['holdfast.dev/run']}): removed with its pods" for one in left]
 
 
-def _policy(name: str, spec: Json) -> Json:
-    return {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": _meta(name, {}), "spec": spec}
-
-
-def _pod(name: str, source: Source, labels: Mapping[str, str]) -> Json:
+def _pod(source: Source) -> Json:
     container = {
         "name": "stranger",
         "image": source.image,
@@ -127,10 +155,10 @@ def _pod(name: str, source: Source, labels: Mapping[str, str]) -> Json:
         "enableServiceLinks": False,
         "restartPolicy": "Never",
         "terminationGracePeriodSeconds": 0,
-        "activeDeadlineSeconds": 600,  # it ends by itself when the suite was killed
+        "activeDeadlineSeconds": _LIFE_S,
         "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},
         "securityContext": RESTRICTED_POD,
         "containers": [container],
         **source.opening(),
     }
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": _meta(name, labels), "spec": spec}
+    return {"apiVersion": "v1", "kind": "Pod", "spec": spec}

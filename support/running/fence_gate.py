@@ -13,7 +13,7 @@ from hamcrest import equal_to
 from support.cleaning import CleanUps
 from support.clients.ways import Outcome, Way, knock
 from support.cluster import Cluster
-from support.observers.strangers import ECHO_PORT, Strangers
+from support.observers.strangers import ECHO_PORT, Strangers, remove_left
 from support.profiles.observer import Source
 from support.waiting import Broken, Deadline, Unknown, eventually
 
@@ -28,6 +28,7 @@ def lacking(cluster: Cluster, run: str, source: Source) -> str:
 
     Raises Unknown when not even a permitted connection can be made.
     """
+    remove_left(cluster)
     clean_ups = CleanUps()
     try:
         return judge(_attempts(Strangers(cluster, run, clean_ups.add, source)))

@@ -55,6 +55,7 @@ faults:  # scenarios tagged @disruptive or @destructive
 fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of their own, whose name is made for them
   cluster:
     create delete: [namespaces, networkpolicies]
+    list: [namespaces]  # those that killed runs have left
     get create delete: [pods]
     get create: [pods/exec]
   pull_secret:  # each stranger gets a copy

@@ -12,9 +12,11 @@ from support.components.services import Addresses, unheard
 from support.components.workloads.workloads import Parts
 from support.faults import history
 from support.observers.observer import Observer
+from support.observers.strangers import Strangers, remove_left
 from support.profiles import Profile
 from support.profiles.observer import OWN_IMAGE, Source
 from support.tests.acceptance.accounts import administrator
+from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.acceptance.guards_lab import deployment, pod
 from support.waiting import eventually, throughout
 
@@ -92,3 +94,17 @@ def test_a_service_that_names_a_port_which_nobody_has_leads_nowhere(cluster: Clu
     slices = "kubernetes.io/service-name=till-unnamed"
     eventually(lambda _: bool(cluster.list("endpointslices", LAB, slices)), equal_to(True), SOON_S, "It must be known")
     assert Addresses(cluster, PROFILE, Parts(cluster, PROFILE)).arrivals("till-unnamed") == []
+
+
+def test_the_strangers_of_a_killed_run_go_with_halt_wherever_they_are(cluster: Cluster, run: Run) -> None:
+    never_removed = Strangers(cluster, "killed", lambda _name, _removal: None, Source(image=OWN_IMAGE))
+    one = never_removed.add_free("a stranger", LAB, "inside")
+
+    def left(_: object) -> list[str]:
+        named = f"metadata.name={one.name}"
+        return [kind for kind in ("pods", "networkpolicies") if cluster.list(kind, LAB, fields=named)]
+
+    assert remove_left(cluster) == [], "their run may still be at work"
+    assert left(None) == ["pods", "networkpolicies"]
+    assert "(run killed): removed" in run(HOLDFAST, "halt").text
+    eventually(left, equal_to([]), SOON_S, "The strangers must go with their namespace")

@@ -16,6 +16,7 @@ from support.waiting import Deadline
 
 # As a machine tells it.
 FAILED = "Liveness probe failed: HTTP probe failed: 503"
+SILENT = "Liveness probe failed: context deadline exceeded"
 KILLED = "Container django failed liveness probe, will be restarted"
 APPLICATION = PartState("application", "django", True, 3, 3, False, "r1", [POD] * 3, None)
 
@@ -69,6 +70,10 @@ def test_an_unexplained_restart_says_how_the_container_ended() -> None:
     ("events", "why"),
     [
         ([KILLED, FAILED], "its liveness check depends on the database: Liveness probe failed: HTTP probe failed: 503"),
+        (
+            [KILLED, SILENT],
+            f"its liveness check depends on the database, or the instance could not answer at all: {SILENT}",
+        ),
         ([FAILED], "Error, exit code 137"),  # once: nobody restarts it for that
         ([], "Error, exit code 137"),
     ],
@@ -79,10 +84,14 @@ def test_an_instance_that_was_restarted_because_its_database_was_away_is_told_as
     restarted = replace(POD, name="django-1", uid="u1", restarts=1, last_end="Error, exit code 137")
     parts = MagicMock(pods=lambda word: [restarted] if word == "application" else [])
     system = MagicMock(profile=SHOP, parts=parts)
-    system.cluster.list.return_value = [{"message": one} for one in events]
+    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026-01-01T10:00:05Z"} for one in events]
     before = {"u0": ("database", "db-0", 0), "u1": ("application", "django-1", 0)}
-    seen = recovery.Restarts(before, explained={"db-0"}).unexpected(system)
+    seen = recovery.Restarts(before, {"db-0"}, since="2026-01-01T10:00:00").unexpected(system)
     assert seen == [f"django-1 has restarted 1 times ({why})"]
+    later = recovery.Restarts(before, {"db-0"}, since="2026-01-01T10:00:06").unexpected(system)
+    assert later == ["django-1 has restarted 1 times (Error, exit code 137)"], (
+        "what failed before the fault is no cause"
+    )
 
 
 def test_restarts_of_a_sidecar_count_wherever_it_is_listed_and_those_of_a_preparation_do_not() -> None:

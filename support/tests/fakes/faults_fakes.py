@@ -87,7 +87,7 @@ class FakeCluster:
         if (kind, namespace, body["metadata"]["name"]) in self.objects:
             raise Conflict(409, "AlreadyExists", body["metadata"]["name"])
         self.put(kind, copy.deepcopy(body), namespace)
-        return body
+        return self.get(kind, body["metadata"]["name"], namespace)
 
     def patch(self, kind: str, name: str, body: Any, namespace: str | None = None, **_: Any) -> Json:
         self.mutations.append(f"patch {kind}")

@@ -313,6 +313,6 @@
   must_fail: [WB-102, WB-103]
   named_cause: "there is only one instance"
   origin: general
-  profile: support/tests/profiles/store-website.yaml
+  profile: support/tests/profiles/store-website-alone.yaml
   steps:
     - patch: {kind: deployment, name: api-gateway, body: {spec: {replicas: 1}}}
