@@ -14,10 +14,14 @@ _CUT = re.compile(r"not connected|line was cut|reset|upstream|bad gateway|unavai
 
 
 def why_turned_away(world: World, told: Collection[str]) -> list[str]:
-    """Causes behind these answers; none where the scenario speaks of neither a release nor a website."""
+    """Causes behind these answers; most are known only where the scenario speaks of a release or a website."""
     system, release = world.installation, world.things.find(Release)
     if told and release and (gap := look_at(system, release.part).gap):
         return gap
+    if told and (eager := _leading_to_the_unready(system)):
+        return [
+            f"the Service {name} leads to instances that are not ready (publishNotReadyAddresses)" for name in eager
+        ]
     if world.subject not in system.profile.web or not any(map(_CUT.search, told)):
         return []
     parts = system.profile.site.workloads
@@ -27,6 +31,15 @@ def why_turned_away(world: World, told: Collection[str]) -> list[str]:
         names = ", ".join(blind)
         return [f"instances receive requests although they do not answer: no readiness check of the {names}"]
     return ["requests were cut off while an instance ended, or before another one could serve"]
+
+
+def _leading_to_the_unready(system: Installation) -> list[str]:
+    """Services of websites that wait for no readiness. Not the headless ones: by those, instances find each other."""
+    parts = [part for site in system.profile.web.values() for part in site.workloads]
+    in_front = {name for part in parts for name in system.addresses.in_front_of(part)}
+    specs = {one["metadata"]["name"]: one["spec"] for one in system.cluster.list("services", system.namespace)}
+    eager = {name for name, spec in specs.items() if spec.get("publishNotReadyAddresses")}
+    return sorted(name for name in in_front & eager if specs[name].get("clusterIP") != "None")
 
 
 def _is_unchecked(system: Installation, part: str) -> bool:

@@ -346,15 +346,17 @@
   named_cause: "the failover is paused"
   origin: own
   steps: [{database_config: {pause: true}}]
-# Instances that are going, and replacements that are only coming, are sent customers.
+# Instances that are going, and replacements that are only coming, are sent customers. The front asks a second instance, so
+# a start of one second turns away one customer or none; the slow start alone is harmless (JS-H-13).
 - id: JS-S-64
   kind: live
-  change: "Service django-service, publishNotReadyAddresses true"
+  change: "Service django-service, publishNotReadyAddresses true, and instances that need 8 s to start"
   must_fail: [JS-802]
-  named_cause: "no application instance answers"
+  named_cause: "django-service leads to instances that are not ready"
   origin: own
   steps:
     - patch: {kind: service, name: django-service, body: {spec: {publishNotReadyAddresses: true}}}
+    - patch: {kind: configmap, name: app-config, body: {data: {SHOP_START_DELAY_S: "8"}}}
 # Two fronts, each bound to one instance: the third stands idle while every single request is answered.
 - id: JS-S-65
   kind: live

@@ -256,6 +256,16 @@ def test_a_release_that_ends_all_instances_at_once_is_the_cause(world: World, ho
     assert why_turned_away(world, CUT) == ["all old instances are ended before a new one starts (strategy Recreate)"]
 
 
+def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headless(world: World, home: Home) -> None:
+    (name, *_) = world.installation.addresses.in_front_of("server")
+    spec = home.objects["services", SPACE, name]["spec"]
+    spec["publishNotReadyAddresses"] = True
+    assert f"{name} leads to instances that are not ready" in why_turned_away(world, CUT)[0]
+    assert why_turned_away(world, []) == []
+    spec["clusterIP"] = "None"
+    assert "not ready" not in why_turned_away(world, CUT)[0]
+
+
 def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Home) -> None:
     assert why_turned_away(world, ["no answer: time is over"]) == []
     assert "cut off while an instance ended" in why_turned_away(world, CUT)[0]
