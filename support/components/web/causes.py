@@ -11,6 +11,7 @@ from support.world import World
 
 # Nobody was there any more, or not yet, or was gone in the middle: as a connection tells it, and as entrances tell it.
 _CUT = re.compile(r"not connected|line was cut|reset|upstream|bad gateway|unavailable|^status 50[234]", re.IGNORECASE)
+_UNREADY = "publishNotReadyAddresses"
 
 
 def why_turned_away(world: World, told: Collection[str]) -> list[str]:
@@ -18,12 +19,14 @@ def why_turned_away(world: World, told: Collection[str]) -> list[str]:
     system, release = world.installation, world.things.find(Release)
     if told and release and (gap := look_at(system, release.part).gap):
         return gap
-    if told and (eager := _leading_to_the_unready(system)):
-        return [
-            f"the Service {name} leads to instances that are not ready (publishNotReadyAddresses)" for name in eager
-        ]
-    if world.subject not in system.profile.web or not any(map(_CUT.search, told)):
+    if not any(map(_CUT.search, told)):
         return []
+    found = _of_instances(system) if world.subject in system.profile.web else []
+    services = _leading_to_the_unready(system)
+    return [*(f"the Service {name} leads to instances that are not ready ({_UNREADY})" for name in services), *found]
+
+
+def _of_instances(system: Installation) -> list[str]:
     parts = system.profile.site.workloads
     if alone := [part for part in parts if system.parts.state(part).desired == 1]:
         return [f"there is only one instance of the {part}" for part in alone]
@@ -38,7 +41,7 @@ def _leading_to_the_unready(system: Installation) -> list[str]:
     parts = [part for site in system.profile.web.values() for part in site.workloads]
     in_front = {name for part in parts for name in system.addresses.in_front_of(part)}
     specs = {one["metadata"]["name"]: one["spec"] for one in system.cluster.list("services", system.namespace)}
-    eager = {name for name, spec in specs.items() if spec.get("publishNotReadyAddresses")}
+    eager = {name for name, spec in specs.items() if spec.get(_UNREADY)}
     return sorted(name for name in in_front & eager if specs[name].get("clusterIP") != "None")
 
 

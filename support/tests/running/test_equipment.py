@@ -16,7 +16,7 @@ from support.errors import Refusal
 from support.faults import janitor
 from support.observers import install, observer
 from support.observers.install import NAMESPACE, NotInstalled
-from support.observers.strangers import Strangers
+from support.observers.strangers import Strangers, remove_left
 from support.profiles import Profile, load_profile
 from support.profiles.observer import Source
 from support.running.rights import rights_of
@@ -175,6 +175,15 @@ def test_a_stranger_gets_its_image_in_any_namespace_and_leaves_no_secret(namespa
     assert {key for key in cluster.objects if key[0] == "secrets"} == before, "also if the run is killed now"
     clean_ups.run()
     assert set(cluster.objects) == before
+
+
+def test_strangers_are_removed_by_another_run_only_when_their_own_cannot_need_them() -> None:
+    cluster = FakeCluster()
+    old, new = (Strangers(cluster.as_cluster(), run, CleanUps().add, Source()).namespace() for run in ("old", "new"))
+    cluster.objects["namespaces", None, new]["metadata"]["creationTimestamp"] = cluster.now().isoformat()
+    cluster.put("namespaces", {"metadata": {"name": "shop"}})
+    assert remove_left(cluster.as_cluster()) == [f"{old} (run old): removed with its pods"]
+    assert {name for _, _, name in cluster.objects} == {new, "shop"}
 
 
 def test_only_a_profile_with_a_pull_secret_asks_for_the_right_to_copy_it() -> None:

@@ -261,9 +261,13 @@ def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headles
     spec = home.objects["services", SPACE, name]["spec"]
     spec["publishNotReadyAddresses"] = True
     assert f"{name} leads to instances that are not ready" in why_turned_away(world, CUT)[0]
-    assert why_turned_away(world, []) == []
+    assert why_turned_away(world, ["status 500: a defect"]) == [], "whoever has answered was ready"
+    home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
+    assert why_turned_away(world, CUT)[1:] == ["there is only one instance of the front"]
+    world.subject = ""  # a system of which more is known than its website
+    assert len(why_turned_away(world, ['{"error": "shop_unavailable"}'])) == 1
     spec["clusterIP"] = "None"
-    assert "not ready" not in why_turned_away(world, CUT)[0]
+    assert why_turned_away(world, CUT) == []
 
 
 def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Home) -> None:
