@@ -106,10 +106,10 @@ def _come(system: AnySystem, probe: ProbeSpec, kept: Written | None = None) -> V
     return Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
 
 
-# What customers do, and how often in a second: a single one who is turned away shows within two minutes, and whoever
-# only adds to a rush is no rush.
+# What customers do, and how often in a second: an address still leads to an instance that has ended for some tenths of
+# a second, in which several must come; whoever only adds to a rush is no rush.
 DOING: Mapping[str, tuple[Callable[[AnySystem, float], Visitors], float]] = {
-    "looking at pages": (_look, 25.0),
+    "looking at pages": (_look, 50.0),
     "looking at pages as usual": (_look, 10.0),
     "writing": (_write, 10.0),
 }
