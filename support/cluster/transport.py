@@ -217,5 +217,5 @@ def _refused(status: int, data: bytes) -> ApiError:
     try:
         told: Json = json.loads(data)
     except ValueError:
-        return error_for(status, "no Kubernetes answer", data[:200].decode(errors="replace"))
+        return error_for(status, "no Kubernetes answer", data[:200].decode(errors="replace").strip())
     return error_for(status, str(told.get("reason") or "refused"), str(told.get("message") or told))

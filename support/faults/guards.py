@@ -19,6 +19,7 @@ Json = dict[str, Any]
 
 _LONGEST_S = 600.0  # seconds of one fault: twice the longest that a promise asks for, and still a coffee break
 _MOST_OPEN = 4  # faults of one run at the same time: more is no failure that a promise speaks of
+RUSH = "rush"  # the kind of fault that is load
 _WORKLOADS = ("deployments", "statefulsets")
 
 
@@ -182,8 +183,10 @@ class Guards:
                 "Wait until it is over, or end it now: uv run holdfast halt",
                 ExitCode.IN_THE_WAY,
             )
-        if len(found) >= _MOST_OPEN:
-            raise Refusal(f"{len(found)} faults are open already.", "End some of them first.", ExitCode.IN_THE_WAY)
+        # A rush is made larger step by step, and is one fault however many steps it takes.
+        count = len({intent.kind if intent.kind == RUSH else intent.name for intent in found})
+        if count >= _MOST_OPEN:
+            raise Refusal(f"{count} faults are open already.", "End some of them first.", ExitCode.IN_THE_WAY)
 
     def _mended_by_somebody(self, alongside: bool) -> None:
         """If this process died now, somebody in the cluster must notice and mend."""

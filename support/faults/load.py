@@ -9,6 +9,7 @@ from hamcrest import equal_to
 
 from support.cluster.client import Cluster
 from support.cluster.rights import Right
+from support.faults.guards import RUSH
 from support.faults.intents import ByItself, Remedy
 from support.faults.proof import seen
 from support.observers.install import NAMESPACE
@@ -22,7 +23,7 @@ class Rush:
 
     namespace: str
     load: LoadRun
-    kind: str = field(default="rush", init=False)
+    kind: str = field(default=RUSH, init=False)
 
     @property
     def target(self) -> str:

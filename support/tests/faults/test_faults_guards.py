@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import pytest
 
 from support.errors import ExitCode, Refusal
 from support.faults.base import FaultRunner
-from support.faults.guards import Guards
+from support.faults.guards import RUSH, Guards
 from support.faults.intents import ByItself, Intent
 from support.faults.machines import MachineFault, NodePowerOff
 from support.faults.pods import PodDeleted
@@ -104,6 +104,13 @@ def test_a_second_fault_of_the_same_run_is_let_through_only_when_it_is_meant() -
     with pytest.raises(Refusal):
         guards.check("shop", [])
     guards.check("shop", [], alongside=True)
+
+
+def test_a_rush_is_one_fault_however_many_steps_it_takes() -> None:
+    cluster = shop()
+    for step in range(5):
+        cluster.put("configmaps", replace(intent("run"), name=f"step-{step}", kind=RUSH).body(), "holdfast")
+    Guards(cluster.as_cluster(), "run").check("shop", [], alongside=True)
 
 
 class UntouchedNodes:
