@@ -15,6 +15,7 @@ from support.components.workloads.workloads import Workload
 from support.evidence.figures import Answers
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.attempts import Attempt, Journal, newest_row
+from support.observers.downtime import HOLD_S
 from support.observers.ledger import StoredRow
 from support.observers.run import ObserverError, ProbeRun
 from support.observers.verdicts import NEEDED
@@ -125,10 +126,11 @@ class Traffic:
         return row.confirmed
 
     def _in_a_row(self, since: float) -> int:
-        """Confirmed after the last failure."""
+        """Confirmed after the last failure; none until they have lasted as long as it takes to count as back."""
         row = newest_row(self.run.attempts(self.leading), since)
-        self.settled_until = row.horizon if row.confirmed >= self.needed else float("inf")
-        return row.confirmed
+        confirmed = row.confirmed if row.held >= HOLD_S else 0
+        self.settled_until = row.horizon if confirmed >= self.needed else float("inf")
+        return confirmed
 
     def stop(self) -> Journal:
         """Ends the customers' probes, waits for what is under way, reads everything. A second call does nothing more.

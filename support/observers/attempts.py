@@ -130,6 +130,7 @@ class Row:
     confirmed: int
     since: float  # start of the first of them, or of what was looked at when there is none
     horizon: float  # start of the first attempt that is still open, infinite without one: nothing later was looked at
+    held: float  # seconds from the first confirmation to the start of the last of them
 
 
 def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row:
@@ -138,8 +139,9 @@ def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row
     horizon = min((one.start for one in begun if one.outcome == "open"), default=float("inf"))
     settled = [one for one in begun if one.start < horizon]
     last_bad = max((one.start for one in settled if not one.ok), default=since)
-    starts = [one.start for one in settled if one.ok and one.start >= last_bad]
-    return Row(len(starts), min(starts, default=last_bad), horizon)
+    row = [one for one in settled if one.ok and one.start >= last_bad]
+    held = max(one.start for one in row) - min(one.end for one in row) if row else 0.0
+    return Row(len(row), min((one.start for one in row), default=last_bad), horizon, held)
 
 
 @dataclass(frozen=True, slots=True)

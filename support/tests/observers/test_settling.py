@@ -30,8 +30,8 @@ class Run:
         return self.given
 
 
-def sales(count: int) -> list[Attempt]:
-    times = [number * SLOT for number in range(count)]
+def sales(count: int, slot: float = SLOT) -> list[Attempt]:
+    times = [number * slot for number in range(count)]
     return [Attempt(SALES, number, at, at, at + SLOT, "ok") for number, at in enumerate(times)]
 
 
@@ -62,9 +62,14 @@ def test_a_failure_begins_the_count_anew(outcome: Outcome) -> None:
 def test_an_attempt_that_hangs_is_waited_for_however_many_succeed_beside_it() -> None:
     attempts = sales(450)
     attempts[100] = replace(attempts[100], outcome="open")
-    assert settle(attempts) == (100, float("inf"))
+    assert settle(attempts) == (0, float("inf"))
     attempts[100] = replace(attempts[100], outcome="fail")
     assert settle(attempts)[0] == 349
+
+
+def test_quick_customers_go_on_until_the_service_counts_as_back() -> None:
+    assert settle(sales(200, slot=0.02))[0] == 0  # four seconds
+    assert settle(sales(260, slot=0.02))[0] == 260
 
 
 @pytest.mark.parametrize(
