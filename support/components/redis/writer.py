@@ -100,4 +100,5 @@ def _stored(incident: Incident, pod: Pod, attempts: Sequence[Attempt]) -> list[S
 
 def confirmed_data(world: World) -> Compared:
     """Everything that was confirmed with a copy, beside what every server has."""
+    world.incident.settle()  # a cache can be whole again before enough was written for a verdict
     return Compared(CONFIRMED, keeps_every_copied_write().complaints(read_back(world.incident)))
