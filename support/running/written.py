@@ -13,7 +13,7 @@ from behave.step_registry import StepRegistry
 from support.errors import ExitCode, Refusal
 from support.evidence.labels import system_of
 from support.feature_files import features_of
-from support.profiles import Profile
+from support.profiles import Profile, known_profiles, load_profile
 from support.profiles.subject import CALLED, about
 from support.running.order import is_chosen
 from support.running.vocabulary import shipped_and_chosen
@@ -57,7 +57,8 @@ def refuse_foreign_parts(features: Iterable[Any], config: Any, known: StepRegist
     All sentences exist for everybody, so behave itself finds nothing wrong with it.
     """
     profiles = list(shipped_and_chosen())
-    everywhere = {entry for profile in profiles for entry in profile.entries}
+    # Not what somebody calls a part of their own: "orders" is an ordinary word in the features of others.
+    everywhere = {entry for name in known_profiles() for entry in load_profile(name).entries}
     for feature in features:
         system = system_of(str(feature.filename))
         own = {entry for profile in profiles for entry in _called(profile, system)}
