@@ -22,7 +22,9 @@ spec:
       secret: {name: orders-app}
       postInitSQL: [GRANT pg_monitor TO app]   # so that the suite sees how the members copy each other
   postgresql:
-    synchronous: {method: any, number: 1}      # else confirmed writes can be lost with the leader
+    # Else confirmed writes can be lost with the leader. Without the quorum a copy takes over while the other one is away and
+    # may have more: after a restart of all members one was ahead of its new leader, and never followed it.
+    synchronous: {method: any, number: 1, failoverQuorum: true}
     parameters:
       shared_buffers: 32MB
       max_connections: "50"
