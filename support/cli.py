@@ -138,14 +138,15 @@ def _prove(options: argparse.Namespace) -> int:
 
 
 def _halt(_: argparse.Namespace) -> int:
-    from support.faults import halt
+    from support.faults import halt, lease
     from support.observers import strangers
     from support.platforms import choice
 
     where = choice.settle(Steps().say)
     cluster = where.connect()
+    stopped = lease.stop_runs(cluster)  # first: they would break the next thing
     ended = halt.halt(cluster, where.platform) or [f"no fault is open in context {cluster.context} at {cluster.server}"]
-    for line in [*ended, *strangers.remove_left(cluster, older_than=0)]:
+    for line in [*stopped, *ended, *strangers.remove_left(cluster, older_than=0)]:
         print(line)
     return ExitCode.OK
 
@@ -264,6 +265,7 @@ def _parser() -> argparse.ArgumentParser:
     kubectl.add_argument("arguments", nargs=argparse.REMAINDER)
     kubectl.set_defaults(run=_kubectl)
     test = command("test", "bring the platform up if needed, run behave, build the report", _test)
+    test.epilog = "Other words are behave's: a folder of features, --tags @smoke, --tags @WB-102, --name TEXT, --junit."
     test.add_argument(
         "--nodes", type=int, choices=(1, 3), default=3, help="machines of the cluster (default: %(default)s)"
     )

@@ -36,7 +36,11 @@ class Desk:
     def demand_life(self) -> None:
         """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
         self.lease.demand()
-        self.runner.demand_effect()
+        try:
+            self.runner.demand_effect()
+        except Refusal:
+            self.lease.demand_now()  # it may have been `holdfast halt`
+            raise
 
     def release(self) -> None:
         """Gives the cluster free for other runs."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import ctypes
+import os
 import signal
 import subprocess
 import sys
@@ -11,6 +13,8 @@ from types import FrameType
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 ONCE_MORE = "Once more ends it at once; the cluster then takes faults back by itself."
+CALLER_VARIABLE = "HOLDFAST_CALLER"  # the process without which a run is not to go on
+_PR_SET_PDEATHSIG = 1  # of prctl(2)
 Handler = Callable[[int, FrameType | None], None]
 
 
@@ -54,6 +58,18 @@ def put_off(then: Callable[[str], object]) -> Iterator[None]:
         finally:  # also when the clean-up itself has failed: nothing more is to be run
             if caught:
                 then(caught[0])
+
+
+def end_with_caller() -> None:
+    """Has this process sent SIGTERM when the command that started it is killed, which can pass nothing on.
+
+    Only Linux does so.
+    """
+    caller = os.environ.pop(CALLER_VARIABLE, "")
+    if caller and sys.platform == "linux":
+        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM.value)
+        if os.getppid() != int(caller):  # it was killed while this one started
+            signal.raise_signal(signal.SIGTERM)
 
 
 def wait_for(process: subprocess.Popen[bytes]) -> tuple[int, bool]:

@@ -145,7 +145,12 @@ def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> Non
     Ctrl-C does not interrupt it: `abort` is called afterwards, so that nothing more is run.
     """
     with put_off(abort):
-        _finish(world, failed=failed)
+        try:
+            _finish(world, failed=failed)
+        except Refusal as refusal:
+            if refusal.exit_code == ExitCode.INTERRUPTED:
+                abort(refusal.sentence)
+            raise
 
 
 def _finish(world: World, *, failed: bool) -> None:

@@ -96,7 +96,9 @@ def message_of(error: BaseException) -> str:
 def tell_error(statement: Any) -> None:
     """Puts the message in the place of the stack trace that behave prints; the trace of an error of ours below it."""
     error = statement.exception
-    if statement.type == "step" and statement.status.name == "error" and isinstance(error, Exception):
+    # A hook that refuses takes the place of what the step had raised, but behave keeps the trace of that.
+    erred = statement.status.name == "error" or (statement.status.name == "hook_error" and isinstance(error, Refusal))
+    if statement.type == "step" and erred and isinstance(error, Exception):
         statement.error_message = f"{message_of(error)}\n{trace_of(error, _traceback(statement))}".rstrip()
     if error is not None and is_told(error):
         statement.exc_traceback = None  # JUnit would show it

@@ -16,6 +16,7 @@ from support.waiting import SYSTEM_CLOCK
 Json = dict[str, Any]
 
 LABEL = "holdfast.dev/run-lease"
+_HALTED = "holdfast.dev/halted"  # annotation by which a run is told to stop
 DURATION_S = 30  # seconds without renewal after which a run counts as dead, as the janitor knows it
 RENEW_S = 4.0  # seconds between two renewals: six may fail before the run counts as dead
 _REFUSED = 6  # renewals in a row after which no seventh would come in time
@@ -56,6 +57,12 @@ class RunLease:
         """
         if self._lost:
             raise self._lost
+
+    def demand_now(self) -> None:
+        """As `demand`, by what the cluster says now, not at the last renewal."""
+        with contextlib.suppress(ApiError):
+            self._read(self._cluster.get("leases", self._name, NAMESPACE))
+        self.demand()
 
     def release(self) -> None:
         """Gives the cluster free; safe to call again."""
@@ -108,7 +115,12 @@ class RunLease:
                     self._lost = _lost(error)
 
     def _renew(self) -> None:
-        self._cluster.patch("leases", self._name, {"spec": {"renewTime": self._now()}}, NAMESPACE)
+        self._read(self._cluster.patch("leases", self._name, {"spec": {"renewTime": self._now()}}, NAMESPACE))
+
+    def _read(self, lease: Json) -> None:
+        if _HALTED in lease.get("metadata", {}).get("annotations", {}):
+            sentence = "Not judged: this run was stopped with `holdfast halt`."
+            self._lost = Refusal(sentence, "Start it again.", ExitCode.INTERRUPTED)
 
     def _now(self) -> str:
         return self._cluster.now().isoformat(timespec="microseconds")
@@ -120,6 +132,20 @@ class RunLease:
             "metadata": {"name": self._name, "namespace": NAMESPACE, "labels": {LABEL: "true"}},
             "spec": {"holderIdentity": self.run, "leaseDurationSeconds": DURATION_S, "renewTime": self._now()},
         }
+
+
+def stop_runs(cluster: Cluster) -> list[str]:
+    """Tells every run that may break something to stop; a sentence for each. One that lives reads it within seconds."""
+    told = []
+    for name in sorted(RunLease(cluster, "").leases()):
+        try:
+            cluster.patch("leases", name, {"metadata": {"annotations": {_HALTED: "true"}}}, NAMESPACE)
+            told.append(f"run {name.removeprefix('run-')} stops, if it still lives")
+        except NotFound:
+            continue  # it has just ended
+        except ApiError as error:
+            told.append(f"run {name.removeprefix('run-')} could not be told to stop: {error}")
+    return told
 
 
 def _lost(error: ApiError) -> Refusal:

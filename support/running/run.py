@@ -94,7 +94,8 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
     INTERRUPTED when the run was stopped by a signal; behave has cleaned up then.
     """
     command = [sys.executable, "-m", "behave", *arguments]
-    process = subprocess.Popen(command, cwd=project_dir(), env={**os.environ, **environment}, process_group=0)
+    variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
+    process = subprocess.Popen(command, cwd=project_dir(), env=variables, process_group=0)
     code, interrupted = interrupts.wait_for(process)
     return ExitCode.INTERRUPTED if interrupted else code
 

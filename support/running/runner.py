@@ -18,6 +18,7 @@ from support.errors import ExitCode, Refusal
 from support.evidence.console import print_anything
 from support.evidence.junit import JUnit
 from support.feature_files import Unreadable, read
+from support.interrupts import end_with_caller
 from support.limits import Limits
 from support.paths import project_dir
 from support.platforms import choice
@@ -57,6 +58,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def run(self) -> bool:
         """Whether the run has failed. A refusal ends the program with its sentence and its own exit code."""
         print_anything()
+        end_with_caller()
         try:
             failed = bool(super().run())
         except Refusal as refusal:

@@ -94,7 +94,7 @@ class FakeCluster:
         found = self.get(kind, name, namespace)
         if isinstance(body, list):  # a JSON patch that replaces one part of the description
             body = {"spec": {body[0]["path"].rpartition("/")[2]: body[0]["value"]}}
-        changed = {part: found.get(part, {}) | body.get(part, {}) for part in ("spec", "status", "data")}
+        changed = {part: found.get(part, {}) | body.get(part, {}) for part in ("metadata", "spec", "status", "data")}
         self.put(kind, found | changed, namespace)
         return found
 

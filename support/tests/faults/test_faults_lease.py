@@ -10,7 +10,7 @@ from support.cluster.errors import error_for
 from support.errors import Refusal
 from support.faults.base import FaultRunner
 from support.faults.guards import Guards
-from support.faults.lease import DURATION_S, RunLease
+from support.faults.lease import DURATION_S, RunLease, stop_runs
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep
 
 
@@ -107,3 +107,16 @@ def test_a_run_whose_life_sign_is_refused_breaks_nothing_more(statuses: tuple[in
 @pytest.mark.parametrize("statuses", [(0,) * 9, (*(401,) * 5, 0, 401), (*(403,) * 5, 200, 403)])
 def test_an_api_server_that_is_away_or_just_starting_ends_no_run(statuses: tuple[int, ...]) -> None:
     kept(*statuses).demand()
+
+
+def test_halt_stops_a_run_that_lives() -> None:
+    cluster = FakeCluster()
+    run = RunLease(cluster.as_cluster(), "a")
+    run.acquire()
+    try:
+        run.demand_now()
+        assert stop_runs(cluster.as_cluster()) == ["run a stops, if it still lives"]
+        with pytest.raises(Refusal, match="stopped with `holdfast halt`"):
+            run.demand_now()
+    finally:
+        run.release()

@@ -104,3 +104,15 @@ def test_a_signal_to_the_caller_ends_its_child_in_good_order(number: signal.Sign
 
 def test_a_child_that_is_left_alone_ends_by_itself() -> None:
     assert interrupts.wait_for(subprocess.Popen([sys.executable, "-c", "raise SystemExit(3)"])) == (3, False)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process that its parent has died")
+def test_a_run_ends_in_good_order_when_its_caller_is_killed() -> None:
+    child = CHILD.replace('print("listening"', 'interrupts.end_with_caller(); print("listening"')
+    child = "from support import interrupts" + child.replace("sys.exit(5)", "print('ended')")
+    script = f'{interrupts.CALLER_VARIABLE}=$$ "$0" -c "$1" & wait'
+    with subprocess.Popen(["sh", "-c", script, sys.executable, child], stdout=subprocess.PIPE) as caller:
+        assert caller.stdout is not None
+        assert caller.stdout.readline() == b"listening\n"
+        caller.kill()
+        assert caller.stdout.read() == b"ended\n"
