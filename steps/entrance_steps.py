@@ -16,7 +16,7 @@ def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
 
 @when("customers visit the website through every entrance")
 def customers_visit_website(context: BehaveContext) -> None:
-    """One customer at each machine that lets customers in; all ask for the same page under the public address."""
+    """At each machine that lets customers in, ten for each instance; all must get the page of the public address."""
     context.world.things.put(entrances.visit(context.world.installation))
 
 

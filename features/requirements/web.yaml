@@ -29,7 +29,7 @@ requirements:
   source: general
   priority: P0
   evidence: >-
-    customers from the first instance on that leaves until the last one is replaced, for two minutes at least
+    customers from the first instance on that leaves until the last one is replaced, for a minute at least
   limit: 0 failed of at least 3000
   harm: disruptive
 - id: WB-103

@@ -89,6 +89,10 @@ class Addresses:
         """Where each port of a Service leads. Raises NotFound."""
         return _arrivals(self._cluster.get("services", service, self._namespace), self._slices(service))
 
+    def pods_behind(self, service: str) -> set[str]:
+        """The names of the pods to which a Service sends requests."""
+        return set(_behind(self._slices(service)).values()) - {""}
+
     def in_front_of(self, part: str) -> list[str]:
         """The Services that lead to a workload: those of the profile, else all that select one of its instances."""
         if named := self._profile.entry(part).services:

@@ -2,27 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from support.clients.http import Answer
+from support.clients.http import Answer, Way
+from support.cluster.selectors import selects
 from support.components.installation import Installation
 from support.components.looked_up import Answers
 from support.components.services import unheard
 from support.components.web.any_system import AnySystem
 from support.components.web.visitors import open_page, wrong_with
+from support.components.workloads.workloads import all_pods
 from support.profiles.model import Web
 from support.waiting import Unknown
+
+# Visits at one entrance for each instance that may answer: one that answers wrongly is missed once in e^10 = 22,000.
+_VISITS_EACH = 10
+_MOST_VISITS = 100  # it is a quick check
 
 
 @dataclass(frozen=True, slots=True)
 class Visits(Answers):
     """What customers got who asked for the page under its public address."""
 
-    unserved: ClassVar[str] = "A customer did not reach the website"
+    unserved: ClassVar[str] = "A customer did not get the page of the website"
     site: Web
-    pages: Mapping[str, Answer]  # by the entrance through which it came
+    pages: Mapping[str, Answer]  # by the entrance through which it came: the first wrong one, else the slowest
     causes: Callable[[], Sequence[str]]  # asked only when something was wrong
 
     def trouble(self, limit: float) -> Sequence[str]:
@@ -37,19 +43,62 @@ class Visits(Answers):
 
 
 def visit(system: Installation) -> Visits:
-    """Somebody asks at each entrance. Raises Unknown where nobody knows them."""
+    """Customers ask at each entrance until every instance has surely answered.
+
+    Raises Unknown where nobody knows them.
+    """
     if not isinstance(system, AnySystem):
         raise Unknown(f"nobody knows how to visit the website of {system.profile.title}")
     site = system.profile.site
-    pages = {name: open_page(way, site) for name, way in system.ways.items()}
-    return Visits(site, pages, lambda: nobody_listens(system))
+    behind = [len({one.ip for one in system.addresses.arrivals(service)}) for service in _services(system)]
+    times = min(_MOST_VISITS, _VISITS_EACH * max([1, *behind]))
+    pages = {name: _worst(way, site, times) for name, way in system.ways.items()}
+    return Visits(site, pages, lambda: _causes(system, pages.values()))
 
 
-def nobody_listens(system: Installation) -> list[str]:
+def _worst(way: Way, site: Web, times: int) -> Answer:
+    pages = []
+    for _ in range(times):
+        pages.append(open_page(way, site))
+        if wrong_with(pages[-1], site):
+            return pages[-1]
+    return max(pages, key=lambda page: page.seconds)
+
+
+def _services(system: Installation) -> list[str]:
+    """Those in front of what serves the website; one of the profile that is not there is told by the diagnosis."""
+    there = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
+    named = (name for part in system.profile.site.workloads for name in system.addresses.in_front_of(part))
+    return [name for name in dict.fromkeys(named) if name in there]
+
+
+def _causes(system: Installation, pages: Iterable[Answer]) -> list[str]:
+    found = [*_nobody_listens(system), *_strangers(system)]
+    return found or (_policies(system) if any(not page.status for page in pages) else [])
+
+
+def _strangers(system: Installation) -> list[str]:
+    own = {pod.name for pod in all_pods(system)}
+    return [
+        f"the Service {service} also leads to pod {pod}, which the profile does not know"
+        for service in _services(system)
+        for pod in sorted(system.addresses.pods_behind(service) - own)
+    ]
+
+
+def _policies(system: Installation) -> list[str]:
+    """Those that decide who may call the first part of the website: what they hold back gets no answer at all."""
+    return [
+        f"the network policy {policy['metadata']['name']} may keep customers from the {part}"
+        for part in system.profile.site.workloads[:1]
+        for policy in system.cluster.list("networkpolicies", system.namespace)
+        if "Ingress" in policy["spec"].get("policyTypes", ())
+        and any(selects(policy["spec"].get("podSelector", {}), pod.labels) for pod in system.parts.pods(part))
+    ]
+
+
+def _nobody_listens(system: Installation) -> list[str]:
     """Services of the website that lead to nobody, or to ports where nobody accepts a connection."""
-    parts = system.profile.site.workloads
-    called = {
-        service: system.addresses.arrivals(service) for part in parts for service in system.addresses.in_front_of(part)
-    }
+    called = {service: system.addresses.arrivals(service) for service in _services(system)}
     nowhere = [f"{service} leads nowhere" for service, arrivals in called.items() if not arrivals]
     return [*nowhere, *unheard(system.observer, [one for arrivals in called.values() for one in arrivals])]

@@ -196,6 +196,17 @@ def test_why_nobody_is_served_stands_first(world: World) -> None:
     assert told[1].startswith("through the Service notes: ")
 
 
+def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_service_is_named(
+    world: World, home: Home
+) -> None:
+    stranger = {"addresses": ["10.0.0.9"], "targetRef": {"name": "maintenance"}}
+    home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
+    seen: Any = world.installation.observer
+    seen.broken = lambda _: len(seen.asked) == 41
+    told = entrances.visit(world.installation).trouble(2)
+    assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
+
+
 def test_an_error_page_is_no_page(world: World) -> None:
     site = world.installation.profile.site
     page = entrances.visit(world.installation).pages["the Service notes"]
