@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
@@ -23,6 +23,7 @@ from support.platforms.delivery import is_asleep
 from support.platforms.systems import living_in
 from support.profiles import Profile
 from support.profiles.live import completed
+from support.profiles.names import GENERAL
 from support.running import rights
 from support.running.needs import Needs
 from support.running.subjects import for_every_subject, subject_of
@@ -99,7 +100,7 @@ def _look(cluster: Cluster, platform: Platform, name: str, profile: Profile) -> 
         differences=[text for what, told in wrong.items() for text in _told(what, told)],
         chosen=chosen,
         skipped=skipped,
-        hit=list(_hit(states, chosen)),
+        hit=list(_hit({word: states[word] for word in _tried(found, states, chosen)}, chosen)),
         refusals=_refusals(cluster, found, chosen),
     )
 
@@ -198,6 +199,14 @@ def _planned(
         else:
             chosen.append((capability, tags))
     return chosen, skipped
+
+
+def _tried(profile: Profile, words: Iterable[str], chosen: Sequence[Scenario]) -> list[str]:
+    """Without the databases and caches of which no scenario stops anything, such as a Redis that nobody watches."""
+    breaking = {promise.partition("-")[0] for _, tags in chosen if tags & _BREAKING for promise in promise_ids(tags)}
+    stores = {"PG": [*profile.postgres], "RD": [*profile.redis]} if set(profile.promises) <= set(GENERAL) else {}
+    spared = {name for prefix, entries in stores.items() if prefix not in breaking for name in entries}
+    return [word for word in words if word not in spared]
 
 
 def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario]) -> Iterator[str]:

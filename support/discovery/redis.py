@@ -44,7 +44,7 @@ def caches(workloads: Sequence[Workload]) -> Iterator[Found]:
             yield _watched(one, server, sentinel, sentinels[sentinel])
         else:
             unwatched = ["no Sentinel watches it: no other server takes over (RD-103)"] if one.size > 1 else []
-            what = f"{_servers(one)}, which no Sentinel watches"
+            what = f"{_servers(one)}, which no Sentinel watches, so that no promise of it can be tested"
             yield Found("redis", one.name, what, _entry(one, server), [*_risks(one, server), *unwatched])
 
 

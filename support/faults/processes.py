@@ -206,7 +206,8 @@ def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> s
     except ApiError as error:  # an image without a shell
         return f"no command can be run in {place}: {error}"
     if answer.code == scripts.PROCESS_1:
-        return f"process 1 of {place} does the work itself, and nothing in its container can stop it"
+        remedy = "an init process before it, or shareProcessNamespace in its pod, allows it"
+        return f"process 1 of {place} does the work itself, and nothing in its container can stop it ({remedy})"
     return f"its processes cannot be found in {place}: {answer.stderr.strip()}" if answer.code else ""
 
 

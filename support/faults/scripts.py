@@ -44,7 +44,14 @@ root() {
         END {for (n = 1; n <= found; n++) if (!(up[pid[n]] in up)) {print pid[n]; exit}}'
 }
 # An init process has started the program first. One that has started a child of its own name is the program itself.
+# Where the containers of a pod see each other, process 1 is of none of them, and a container's first has no parent.
 main() {
+    own=$(cat /proc/self/cgroup)
+    if [ "$(cat /proc/1/cgroup)" != "$own" ]; then
+        for pid in $(below 0); do
+            if [ "$pid" -lt $$ ] && [ "$(cat "/proc/$pid/cgroup" 2>/dev/null)" = "$own" ]; then echo "$pid"; return; fi
+        done
+    fi
     table | awk '$1 == 1 {init = $3} $2 == 1 && !first {first = $1; name = $3}
         END {print first && name != init ? first : 1}'
 }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Sequence
 from dataclasses import dataclass, field
 
 from support.components.fault_injection import injector, warm_up
@@ -31,6 +31,7 @@ class Hanging:
     injection: Injection
     before: float  # on the suite's clock, before the fault
     in_effect: float
+    blind: Sequence[str] = field(default=(), kw_only=True)  # why its readiness check may not notice it
     last_in: float = field(default=0.0)  # the last look that found it in service began then
     first_out: float = field(default=0.0)  # the first look that did not find it ended then
 
@@ -45,10 +46,11 @@ def hang_one(world: World, part: str) -> Hanging:
     pods = application.ready_pods()
     if len(pods) < 2:  # the others have to serve
         raise Unknown(f"{len(pods)} instances of the application are ready")
+    blind = _blind_check(system, pods[0])
     ready, before = injector(world), SYSTEM_CLOCK.now()
     injection = ready.inject(application.frozen([pods[0]], _HANGS_S), [traffic.run], [pods[0]])
     in_effect = traffic.run.to_suite_time(traffic.run.marks[injection.after])
-    return Hanging(system, pods[0], injection, before, in_effect)
+    return Hanging(system, pods[0], injection, before, in_effect, blind=blind)
 
 
 def silence(world: World, part: str, seconds: float) -> None:
@@ -85,13 +87,10 @@ def demand_out_of_service(world: World, limit: float) -> None:
         story.last_in, story.first_out = (begun, 0.0) if inside else (story.last_in, SYSTEM_CLOCK.now())
         return inside
 
+    still = f"instances receive requests although they do not answer: {story.pod.name} is still in service"
     outside: ComplaintMatcher[bool] = without_complaints(
         "no more requests for it",
-        lambda inside: (
-            [f"instances receive requests although they do not answer: {story.pod.name} is still in service"]
-            if inside
-            else []
-        ),
+        lambda inside: [still, *story.blind] if inside else [],
     )
     reason = f"An instance that hangs was not taken out of service within {limit:g} s"
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.in_effect))
@@ -99,6 +98,17 @@ def demand_out_of_service(world: World, limit: float) -> None:
     _judge_out(story, limit, reason)
     bounds = f"{max(0.0, story.last_in - story.in_effect):.1f} to {story.first_out - story.before:.1f} s"
     attach_table("Out of service", ["figure", "value"], [("promised", f"{limit:g} s"), ("after", bounds)])
+
+
+def _blind_check(system: Installation, pod: Pod) -> list[str]:
+    """What keeps the readiness check of the instance from noticing that it hangs, as far as its settings tell."""
+    bodies = [one for one in system.parts.bodies(system.application) if one["metadata"]["name"] == pod.name]
+    name = system.profile.entry(system.application).container
+    checks = [one.get("readinessProbe") for body in bodies for one in body["spec"]["containers"] if one["name"] == name]
+    if None in checks:
+        return ["it has no readiness check"]
+    only_connects = "its readiness check only opens a connection, which the machine accepts for a program that hangs"
+    return [only_connects for check in checks if "tcpSocket" in check]
 
 
 def demand_all_out(world: World, part: str, limit: float) -> None:

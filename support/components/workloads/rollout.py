@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -30,9 +31,9 @@ _VERSION_LABEL = "app.kubernetes.io/version"
 _RELEASED = "holdfast.dev/released"  # annotation by which instances are made anew, as `kubectl rollout restart` does it
 _NEW = "2.0.0"  # the version that a release brings: another one than the shop is installed with
 # What makes a version one that cannot work, by the words of the feature.
-_DEFECTS: Mapping[str, Json] = {
-    "a program that cannot be downloaded": {"image": "holdfast/shop:missing"},
-    "a wrong database address": {"env": [{"name": "POSTGRES_HOST", "value": "nowhere.invalid"}]},
+_DEFECTS: Mapping[str, Callable[[str], Json]] = {  # from the present image
+    "a program that cannot be downloaded": lambda image: {"image": missing_image(image)},
+    "a wrong database address": lambda _: {"env": [{"name": "POSTGRES_HOST", "value": "nowhere.invalid"}]},
 }
 
 
@@ -92,7 +93,17 @@ def release(world: World) -> Release:
 
 def release_defect(defect: str, world: World) -> Release:
     """Rolls out a version that cannot work."""
-    return _roll_out(world, f"a version with {defect}", _changed(world.installation, _DEFECTS[defect], {}))
+    system = world.installation
+    name = system.profile.entry(system.application).container
+    containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
+    image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
+    return _roll_out(world, f"a version with {defect}", _changed(system, _DEFECTS[defect](image), {}))
+
+
+def missing_image(image: str) -> str:
+    """An image of the same repository that nobody can publish: under a name, a stranger could have his program run."""
+    repository = re.sub(r"(:[^:/@]+)?(@.*)?$", "", image, count=1)
+    return f"{repository}@sha256:{'0' * 64}"  # the length of a digest
 
 
 # What can be released, by the words of the features.

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from support.cluster.errors import ApiError
+from support.components.workloads.rollout import missing_image
 from support.errors import Refusal
 from support.faults.base import Fault, FaultRunner
 from support.faults.guards import Guards
@@ -178,3 +179,9 @@ def test_another_refusal_is_an_error_of_its_own() -> None:
     with pytest.raises(ApiError):
         runner(cluster).inject(PodsEvicted("shop", ["db-0", "db-1"]), within=0.1)
     assert read_all(cluster.as_cluster()) == []
+
+
+@pytest.mark.parametrize("version", ["", ":1.2", "@sha256:abc", ":1.2@sha256:abc"])
+@pytest.mark.parametrize("repository", ["till", "images.example.org:5000/shop/till"])
+def test_an_image_that_is_missing_is_none_that_a_stranger_could_publish(repository: str, version: str) -> None:
+    assert missing_image(repository + version) == f"{repository}@sha256:{'0' * 64}"

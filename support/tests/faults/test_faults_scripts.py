@@ -106,6 +106,7 @@ def children(pid: int) -> list[int]:
 
 def inside(init: int, command: list[str], parent: int = 0) -> list[str]:
     """The command as if this process were number 1, and had started what `parent` has."""
+    command = [word.replace("/proc/1/", f"/proc/{init}/") for word in command]
     return [word.replace("$1 == 1", f"$1 == {init}").replace("$2 == 1", f"$2 == {parent or init}") for word in command]
 
 
@@ -124,7 +125,14 @@ def test_only_a_child_of_the_main_process_is_killed(container: int) -> None:
     first, other = children(program)
     assert run(inside(container, scripts.kill_child(program))).returncode == scripts.NO_PROCESS
     assert run(inside(container, scripts.kill_child(first))).returncode == 0
-    assert (state(first) in ("gone", "Z"), state(other), state(program)) == (True, "S", "S")
+    eventually(lambda _: state(first) in ("gone", "Z"), equal_to(True), 20.0, "the signal takes effect")
+    assert (state(other), state(program)) == ("S", "S")
+
+
+def test_where_containers_see_each_other_the_main_process_is_the_first_of_its_own(container: int) -> None:
+    command = [word.replace("/proc/1/cgroup", "/dev/null") for word in scripts.find([Processes.MAIN])]
+    told = run([word.replace("below 0", f"below {container}").replace("-lt $$", "-ne $$") for word in command])
+    assert told.stdout.split() == [str(children(container)[0])]
 
 
 def test_a_program_that_starts_helpers_of_its_own_name_is_process_1_itself(container: int) -> None:

@@ -263,14 +263,23 @@ def test_the_catalogue_is_read() -> None:
 @pytest.mark.parametrize("status", [Status.passed, Status.failed, Status.error, Status.hook_error])
 def test_a_run_that_judged_something_is_left_alone(status: Status) -> None:
     guard = NothingRunGuard(SimpleNamespace())
-    guard.feature(SimpleNamespace(walk_scenarios=lambda: [SimpleNamespace(status=status)]))
+    guard.feature(SimpleNamespace(walk_scenarios=lambda: [SimpleNamespace(status=status, skip_reason=None)]))
     guard.end()
+
+
+def test_why_a_promise_was_skipped_is_said_at_the_end(capsys: pytest.CaptureFixture[str]) -> None:
+    skipped = SimpleNamespace(status=Status.skipped, skip_reason="there is no autoscaler", effective_tags=["WB-109"])
+    guard = NothingRunGuard(SimpleNamespace())
+    guard.feature(SimpleNamespace(walk_scenarios=lambda: [skipped, skipped]))
+    with pytest.raises(SystemExit):
+        guard.end()
+    assert capsys.readouterr().out == "Skipped WB-109: there is no autoscaler\n"
 
 
 @pytest.mark.parametrize("status", [Status.skipped, Status.untested])
 def test_a_run_that_judged_nothing_is_not_green(status: Status, capsys: pytest.CaptureFixture[str]) -> None:
     guard = NothingRunGuard(SimpleNamespace())
-    guard.feature(SimpleNamespace(walk_scenarios=lambda: [SimpleNamespace(status=status)]))
+    guard.feature(SimpleNamespace(walk_scenarios=lambda: [SimpleNamespace(status=status, skip_reason=None)]))
     with pytest.raises(SystemExit) as ended:
         guard.end()
     assert ended.value.code == ExitCode.NOTHING_RUN

@@ -132,3 +132,12 @@ def test_a_sentence_about_a_part_that_only_others_have_is_refused(folder: str, p
             refuse_foreign_parts([feature], config, known())
     else:
         refuse_foreign_parts([feature], config, known())
+
+
+def test_what_somebody_calls_a_part_of_their_own_is_an_ordinary_word_for_others(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setenv("HOLDFAST_PROFILE", "patroni")  # its database is called orders
+    text = TEXT.replace("the database crashes", "the database crashes\n    Given customers are looking up their orders")
+    feature = parse_feature(text, filename="features/hello-dd/my.feature")
+    refuse_foreign_parts([feature], Configuration([], load_config=False), known())
