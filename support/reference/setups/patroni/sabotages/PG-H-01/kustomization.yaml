@@ -18,3 +18,7 @@ patches:
           image: holdfast/postgres:1
           command: [sh, -c, "trap 'exit 0' TERM; while true; do sleep 1 & wait; done"]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+      # While the job runs it would count as a member: two on each of two machines, and one that is lost could not return.
+      - op: add
+        path: /spec/template/spec/topologySpreadConstraints/0/labelSelector/matchExpressions
+        value: [{key: statefulset.kubernetes.io/pod-name, operator: Exists}]
