@@ -127,7 +127,7 @@ def test_sabotage_takes_the_first_server_whatever_the_watchers_say(tmp_path):
 
 def test_a_follower_is_open_for_writes_at_once(tmp_path):
     told = start(tmp_path, [f"{OTHER} master"] * 3, role="slave")
-    assert "min-replicas-to-write 3" in told
+    assert "min-replicas-to-write 1000" in told
     assert commands(tmp_path) == "CONFIG SET min-replicas-to-write 1\n"
 
 

@@ -8,7 +8,7 @@ own_name="$POD_NAME.redis-headless.$POD_NAMESPACE.svc.$CLUSTER_DOMAIN"
 first_name="redis-0.redis-headless.$POD_NAMESPACE.svc.$CLUSTER_DOMAIN"
 watchers=(redis-sentinel-{0,1,2}.redis-sentinel-headless)
 needed=2 # watchers that must agree: the quorum
-closed=3 # copies that a write needs while none shall be accepted: more than there are followers
+closed=1000 # copies that a write needs while none shall be accepted: more than there can be, however many servers run
 
 # Watchers have no password, and redis-cli would offer them the servers'. Answers nothing when there is no answer in 1 s.
 ask() { REDISCLI_AUTH='' timeout 1 redis-cli --raw -h "$1" -p 26379 "${@:2}" 2>/dev/null || true; }
