@@ -43,7 +43,7 @@ class Visits(Answers):
 
 
 def visit(system: Installation) -> Visits:
-    """Customers ask at each entrance until every instance has surely answered.
+    """Customers ask at each entrance so often that every instance is very likely among those that answer.
 
     Raises Unknown where nobody knows them.
     """

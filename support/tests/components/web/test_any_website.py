@@ -20,6 +20,7 @@ from support.faults.base import FaultRunner
 from support.faults.guards import Guards
 from support.faults.scripts import PROCESS_1
 from support.limits import Limits
+from support.observers.observer import HttpAnswer
 from support.platforms.existing import ExistingPlatform
 from support.profiles import load_profile
 from support.profiles.live import completed
@@ -205,6 +206,16 @@ def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_servi
     seen.broken = lambda _: len(seen.asked) == 41
     told = entrances.visit(world.installation).trouble(2)
     assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
+
+
+@pytest.mark.parametrize(("selected", "named"), [("front", True), ("other", False)])
+def test_a_network_policy_is_named_when_no_answer_comes(world: World, home: Home, selected: str, named: bool) -> None:
+    spec = {"podSelector": {"matchLabels": {"app": selected}}, "policyTypes": ["Ingress"]}
+    home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
+    seen: Any = world.installation.observer
+    seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
+    told = entrances.visit(world.installation).trouble(2)
+    assert (told[0] == "the network policy lock may keep customers from the front") is named
 
 
 def test_an_error_page_is_no_page(world: World) -> None:
