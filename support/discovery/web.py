@@ -136,6 +136,13 @@ def _workload(one: Workload, port: int | None) -> Found:
     entry = {key: value for key, value in entry.items() if not (steered and key == "replicas")} | steered
     if port:
         risks = [*one.risks(container, _ENDANGERED), *risks]
+        risks += [
+            f"the Service {service['metadata']['name']} also leads to pod {pod}, which is no instance (WB-101)"
+            for service in one.balanced
+            for pod in one.strangers(service)
+        ]
+        if "tcpSocket" in container.get("readinessProbe", {}):
+            risks.append("the readiness check only opens a connection: an instance that hangs passes it (WB-105)")
         if one.body["spec"].get("strategy", {}).get("type") == "Recreate":
             risks.append("a release stops every instance before it starts new ones (WB-104)")
     what = f"a program with {one.size} instance{'s' if one.size > 1 else ''}"

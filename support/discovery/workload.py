@@ -17,6 +17,7 @@ from support.platforms.delivery import AWAKE_SIZE
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
 _OWNERS = {"Deployment": "ReplicaSet"}  # of the pods, where it is not the workload itself
+_KEEPERS = {_OWNERS.get(kind, kind) for kind in _KINDS.values()}
 # Programs that go with a store and are none, although they are called after it or listen on its port.
 _HELPERS = re.compile(r"exporter|bouncer|pgpool|proxy|admin|operator|backup|insight|commander|postgrest")
 COPYING = ("replica", "slave")  # values of labels and settings that tell who follows
@@ -187,9 +188,8 @@ class Workload:
             yield f"there is only one instance, and nobody takes over from it ({endangered.spare})"
         if "readinessProbe" not in container:
             yield f"no readiness check: instances get requests before they can answer ({endangered.readiness})"
-        if self.size > 1 and not self._has_budget():
-            yield f"no disruption budget: maintenance may stop all instances at once ({endangered.budget})"
         if self.size > 1:
+            yield from (f"{text} ({endangered.budget})" for text in self._maintenance())
             yield from self.crowded(self.size - 1, endangered.machines)
         if endangered.volume and not self._keeps(container):
             yield f"the data is not on a volume: it is gone with the instance ({endangered.volume})"
@@ -200,6 +200,16 @@ class Workload:
             if machine and number > bearable:
                 all_of = "all" if number == self.size else f"{number} of"
                 yield f"{all_of} {self.size} instances are on the machine {machine}, and go with it ({endangered})"
+
+    def strangers(self, service: Json) -> list[str]:
+        """Living pods of no workload, such as those of a job, with the labels by which its Service finds instances."""
+        return [
+            pod["metadata"]["name"]
+            for pod in self.around.all("pods")
+            if service["spec"]["selector"].items() <= (pod["metadata"].get("labels") or {}).items()
+            and not any(one["kind"] in _KEEPERS for one in pod["metadata"].get("ownerReferences", []))
+            and not is_finished(pod)
+        ]
 
     def volume(self, container: Json) -> dict[str, Any]:
         """The volume of each instance, as a profile says it; empty when the workload makes none for them."""
@@ -224,10 +234,21 @@ class Workload:
                 return f"{secret['secretName']}/{keys.get(path, path)}"
         return ""
 
-    def _has_budget(self) -> bool:
+    def _maintenance(self) -> Iterator[str]:
+        """Whether maintenance may take all instances at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
-        budgets = [one["spec"].get("selector") or {} for one in self.around.all("poddisruptionbudgets")]
-        return any(selects(selector, labels) for selector in budgets for labels in known)
+        budgets = {
+            one["metadata"]["name"]: one["spec"]
+            for one in self.around.all("poddisruptionbudgets")
+            if any(selects(one["spec"].get("selector") or {}, labels) for labels in known)
+        }
+        if not budgets:
+            yield "no disruption budget: maintenance may stop all instances at once"
+        for name, spec in budgets.items():
+            least = spec.get("minAvailable", 0)
+            keeps_all = least == "100%" or (isinstance(least, int) and least >= self.size)
+            if keeps_all or spec.get("maxUnavailable") in (0, "0%"):
+                yield f"the disruption budget {name} gives up no instance: no machine that has one can be drained"
 
     def _keeps(self, container: Json) -> bool:
         """Whether anything that the container mounts outlives its instance."""

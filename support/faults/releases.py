@@ -19,6 +19,7 @@ from support.waiting import Deadline
 Json = dict[str, Any]
 
 _KIND = "deployments"
+_VERSIONS = "replicasets"
 _TEMPLATE = "/spec/template"
 
 
@@ -34,6 +35,7 @@ class Released:
     kind: str = field(default="released", init=False)
     _uid: str = field(default="", init=False)
     _original: Json = field(default_factory=dict, init=False)
+    _history: Sequence[str] = field(default=(), init=False)  # the ReplicaSets of before
 
     @property
     def target(self) -> str:
@@ -41,8 +43,8 @@ class Released:
         return f"{self.namespace}/{self.deployment} ({self.what})"
 
     def rights(self) -> Sequence[Right]:
-        """Changing Deployments."""
-        return [Right("patch", _KIND, self.namespace)]
+        """Changing Deployments and their history."""
+        return [Right("patch", _KIND, self.namespace), Right("delete", _VERSIONS, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
         """Nobody has paused it and no other release is under way; the template is kept to be put back."""
@@ -55,6 +57,7 @@ class Released:
                 ExitCode.UNSAFE_TARGET,
             )
         self._uid, self._original = body["metadata"]["uid"], body["spec"]["template"]
+        self._history = [one["metadata"]["name"] for one in self._versions(cluster)]
         return f"revision {body['metadata'].get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
 
     def remedies(self) -> Sequence[Remedy]:
@@ -77,9 +80,23 @@ class Released:
             cluster.patch(_KIND, self.deployment, self._back(), self.namespace, how="json")
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The template is as it was and the cluster has begun to roll it out."""
+        """The template is as it was and the cluster has begun to roll it out.
+
+        A version that serves nobody then leaves the history, or it would be where `kubectl rollout undo` leads.
+        Any sooner the cluster would make it anew.
+        """
         seen(self._taken_over(cluster, same=True), equal_to(True), within, f"{self.target} must be taken back")
+        for one in self._versions(cluster):
+            if one["metadata"]["name"] not in self._history and not one.get("status", {}).get("readyReplicas"):
+                cluster.delete(_VERSIONS, one["metadata"]["name"], self.namespace)
         return f"{self.deployment} is described as before"
+
+    def _versions(self, cluster: Cluster) -> list[Json]:
+        return [
+            one
+            for one in cluster.list(_VERSIONS, self.namespace)
+            if any(owner.get("uid") == self._uid for owner in one["metadata"].get("ownerReferences", []))
+        ]
 
     def _back(self) -> list[Json]:
         return [{"op": "replace", "path": _TEMPLATE, "value": self._original}]

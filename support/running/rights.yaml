@@ -41,7 +41,7 @@ faults:  # scenarios tagged @disruptive or @destructive
     get: [networkpolicies]
     patch: [deployments, deployments/scale, statefulsets, networkpolicies]
     create: [pods/eviction]
-    delete: [pods]
+    delete: [pods, replicasets]  # the version of a release that could not start
     list create patch: [roles, rolebindings]  # of the janitor, who mends here
   cnpg:
     patch: [clusters/status]  # to ask for another leader

@@ -98,6 +98,14 @@ class ClusterView:
         """The leader's timeline as it tells it itself, 0 when it does not."""
         return self.leader.timeline if self.leader else 0
 
+    def lost_with(self, node: str) -> list[str]:
+        """Why nobody may take over when the leader's machine is lost: only a synchronous copy may."""
+        copies = [member for member in self.members if member.name in _synchronous(self.replication)]
+        if not copies or any(member.pod.node != node for member in copies):
+            return []
+        names = ", ".join(member.name for member in copies)
+        return [f"every copy that may take over was on the leader's machine: {names}"]
+
     def __str__(self) -> str:
         roles = ", ".join(
             f"{m.name} {m.label or 'without role'}{' (' + m.error + ')' if m.error else ''}" for m in self.members

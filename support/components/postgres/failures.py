@@ -132,6 +132,7 @@ def cut_off(world: World, seconds: float) -> Failover:
 
 def _lose_node(incident: Failover, fault: Fault) -> Failover:
     shaken = shaken_by_loss_of(incident.system, incident.leader.node)
+    incident.causes = [*incident.causes, *incident.before.lost_with(incident.leader.node)]
     return incident.strike(fault, incident.settings.lost_node(), shaken)
 
 

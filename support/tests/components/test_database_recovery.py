@@ -265,3 +265,10 @@ def test_instances_that_confirm_again_are_overloaded_and_do_not_cling(
     seen: list[tuple[str, Outcome]], in_place: bool, cause: str
 ) -> None:
     assert why_late([sale(*one) for one in seen], in_place=in_place).startswith(cause)
+
+
+def test_a_synchronous_copy_on_the_machine_of_the_leader_is_lost_with_it() -> None:
+    copy = DATABASE.members[1].pod
+    assert DATABASE.lost_with(copy.node) == ["every copy that may take over was on the leader's machine: db-1"]
+    assert with_member(1, pod=replace(copy, node="another")).lost_with(copy.node) == []
+    assert replace(DATABASE, replication=[]).lost_with(copy.node) == []  # without such copies each one may

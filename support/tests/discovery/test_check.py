@@ -98,6 +98,15 @@ def test_a_database_under_cloudnativepg() -> None:
     assert found.present == ["orders"]
 
 
+def test_a_cache_of_which_no_scenario_stops_anything_is_not_said_to_be_hit() -> None:
+    api = databases()
+    made.run(api, "StatefulSet", "sessions", {}, 1)
+    stores = {"postgres": {"orders": DATABASE}, "redis": {"sessions": {"statefulset": "sessions"}}}
+    profile = Profile.model_validate({"promises": ["postgres", "redis"], "cluster": {"namespace": NS}, **stores})
+    found = check(api.cluster(), ExistingPlatform([], ""), "orders.yaml", profile)
+    assert (found.present, found.hit) == (["orders", "sessions"], ["orders: instances of orders-db"])
+
+
 def test_a_system_that_is_asleep_differs_in_nothing() -> None:
     api = databases()
     body = api.get("statefulsets", "orders-db", NS)

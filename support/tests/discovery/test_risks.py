@@ -48,6 +48,16 @@ def blind(api: FakeApi) -> None:
     api.put("horizontalpodautoscalers", "site", NS, spec={"maxReplicas": 3, "scaleTargetRef": aim}, status=status)
 
 
+def budget(**spec: object) -> Callable[[FakeApi], object]:
+    selector = {"matchLabels": {"app": "site"}}
+    return lambda api: api.put("poddisruptionbudgets", "site", NS, spec={"selector": selector, **spec})
+
+
+def stray(api: FakeApi) -> None:
+    api.put("pods", "migration", NS, metadata={"labels": {"app": "site"}}, spec={}, status=made.RUNNING)
+    api.put("pods", "finished", NS, metadata={"labels": {"app": "site"}}, spec={}, status={"phase": "Succeeded"})
+
+
 RISKY = {
     "asynchronous copies": (made.under_patroni(synchronous_mode=False), "PG-104"),
     "confirmed too early": (made.under_patroni(postgresql={"parameters": {"synchronous_commit": "local"}}), "PG-104"),
@@ -103,6 +113,11 @@ RISKY = {
         spoilt(made.website(), lambda api: api.drop("poddisruptionbudgets", "site", NS)),
         "WB-108",
     ),
+    "none may be missing": (spoilt(made.website(), budget(maxUnavailable=0)), "WB-108"),
+    "both must be there": (spoilt(made.website(), budget(minAvailable=2)), "WB-108"),
+    "all must be there": (spoilt(made.website(), budget(minAvailable="100%")), "WB-108"),
+    "a stranger behind the Service": (spoilt(made.website(), stray), "WB-101"),
+    "a check that only connects": (made.website(readinessProbe=made.PROBE), "WB-105"),
     "one machine": (spoilt(made.website(), made.on_one_machine("site")), "WB-106"),
     "a release that stops all": (
         spoilt(

@@ -63,6 +63,24 @@ def test_a_release_is_written_down_with_the_way_back_and_put_back() -> None:
     assert read_all(cluster.as_cluster()) == []
 
 
+def test_a_version_that_could_not_start_leaves_the_history() -> None:
+    cluster = deployed()
+    own = cluster.get("deployments", "till", "shop")["metadata"]["uid"]
+
+    def version(name: str, ready: int, owner: str = own) -> None:
+        metadata = {"name": name, "ownerReferences": [{"kind": "Deployment", "name": "till", "uid": owner}]}
+        cluster.put("replicasets", {"metadata": metadata, "status": {"readyReplicas": ready}}, "shop")
+
+    version("of-last-year", 0)
+    faults = runner(cluster)
+    injection = faults.inject(release(), within=0.1)
+    version("cannot-start", 0)
+    version("still-serves", 1)
+    version("of-another", 0, owner="another")
+    faults.end(injection)
+    assert [one for one in cluster.mutations if "replicasets" in one] == ["delete replicasets cannot-start"]
+
+
 def test_nothing_is_patched_when_the_former_version_is_back_already() -> None:
     cluster = deployed()
     faults = runner(cluster)

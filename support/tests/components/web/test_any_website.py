@@ -345,3 +345,15 @@ def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> N
     lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
     assert lost.explain(NOTHING, 60) == ["every instance was on the lost machine: server"]
     assert lost.looks() == {}
+
+
+def test_a_readiness_check_that_cannot_notice_a_hanging_instance_is_the_cause(world: World, home: Home) -> None:
+    pod = world.installation.parts.pods("server")[0]
+
+    def told(**check: object) -> str:
+        home.objects["pods", SPACE, pod.name]["spec"]["containers"] = [{"name": "server", **check}]
+        return "".join(hung_instance._blind_check(world.installation, pod))
+
+    assert told() == "it has no readiness check"
+    assert "only opens a connection" in told(readinessProbe={"tcpSocket": {"port": 8000}})
+    assert told(readinessProbe={"httpGet": {"port": 8000}}) == ""
