@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -34,7 +35,8 @@ class Steps:
         """Run a step; `usually_s` is what it takes on two cores, in seconds."""
         started = time.monotonic()
         try:
-            if self.console.is_terminal:
+            # A terminal has one live line: what runs beside the main work is told above it.
+            if self.console.is_terminal and threading.current_thread() is threading.main_thread():
                 with self._bar(title, usually_s):
                     yield
             else:

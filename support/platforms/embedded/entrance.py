@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import yaml
@@ -21,10 +22,14 @@ _LOOKED_AT = {"initialDelaySeconds": 0, "periodSeconds": 1}
 _CLASSES = ("contour", "public")
 
 
+def stock(folders: Folders) -> Path:
+    """The folder of manifests that comes with Contour."""
+    return programs.manifests_of(programs.CONTOUR, CONTOUR_MODULE, "examples/contour", folders)
+
+
 def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, Any]]:
     """All objects of the entrance; `control_plane` is the address of its machine where Contour shall be beside it."""
-    stock = programs.manifests_of(programs.CONTOUR, CONTOUR_MODULE, "examples/contour", folders)
-    for path in sorted(stock.glob("0*.yaml")):
+    for path in sorted(stock(folders).glob("0*.yaml")):
         for document in yaml.safe_load_all(path.read_text()):
             if document:
                 found = adapted(document)

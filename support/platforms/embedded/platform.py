@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import shutil
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -16,7 +16,7 @@ from support.faults import history
 from support.observers.install import NAMESPACE
 from support.platforms.base import Archives, ImageArchive, Need, NodeState, PlatformStatus
 from support.platforms.commands import run
-from support.platforms.embedded import addons, images, machine, network, programs, seed
+from support.platforms.embedded import addons, entrance, images, machine, network, programs, seed
 from support.platforms.embedded.cache import digest
 from support.platforms.embedded.cluster import Cluster
 from support.platforms.embedded.engine import PodmanEngine
@@ -85,7 +85,7 @@ class EmbeddedPlatform:
                 self.cluster().load(archives())
                 self.steps.say(f" ok the cluster runs ({nodes} machine{'s' if nodes > 1 else ''})")
                 return
-            self._build()
+            self._build(archives, lambda: images.node_root(self.folders, self.steps))
             self._clear_if_outdated(nodes)
             self._bring_up(nodes, archives())
 
@@ -109,8 +109,11 @@ class EmbeddedPlatform:
         cluster = Cluster(machines)
         return cluster.answers() and not cluster.not_ready()
 
-    def _build(self) -> None:
-        """Everything that takes long and can be done without a cluster."""
+    def _build(self, *meanwhile: Callable[[], object]) -> None:
+        """Everything that takes long and can be done without a cluster.
+
+        Images keep one processor busy, and so does Go while it downloads and links: they are built at the same time.
+        """
         warm = programs.are_built(self.folders)
         machine.require_disk(self.folders, warm=warm)
         machine.install_packages(self.steps)
@@ -118,8 +121,14 @@ class EmbeddedPlatform:
             self.steps.say(
                 "first `up` on this machine: building Kubernetes and its add-ons takes about 10 minutes on two cores"
             )
-        for program in programs.ALL:
-            programs.build(program, self.folders, self.steps)
+        with ThreadPoolExecutor(max_workers=1) as beside:
+            others = beside.submit(lambda: [build() for build in meanwhile])
+            for program in programs.ALL:
+                programs.build(program, self.folders, self.steps)
+            others.result()
+            manifests = beside.submit(entrance.stock, self.folders)  # Go's caches go with that, which takes a while
+            self._platform_archive()
+            manifests.result()
 
     def built_archive(self) -> ImageArchive:
         """The images of Kubernetes and the add-ons, built if need be; for platforms that bring their own machines."""

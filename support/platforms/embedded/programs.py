@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import sysconfig
+import threading
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -52,6 +53,7 @@ VEGETA = Program("vegeta", ".", 25)
 JAEGER = Program("jaeger", "github.com/jaegertracing/jaeger/cmd/jaeger", 300)
 CNPG = Program("cnpg", "github.com/cloudnative-pg/cloudnative-pg/cmd/manager", 230)
 _CACHES = ("go-build", "go-mod")  # Go's own, in the folder of build results
+_ONE_BUILD = threading.Lock()  # each takes all processors and half of the memory, and may remove these caches
 
 
 def _packages() -> Path:
@@ -104,8 +106,6 @@ def build(program: Program, folders: Folders, steps: Steps, architecture: str = 
     target = built.with_name(f"{built.name}-{architecture}") if architecture else built
     if target.exists():
         return target
-    if not go_root().exists():
-        toolchain.fetch(steps)
     go = str(go_root() / "bin" / "go")
     # Nobody debugs these programs: without what a debugger needs they are compiled in a sixth less time.
     flags = ["-trimpath", "-tags=providerless", "-gcflags=all=-dwarf=false", f"-ldflags=-s -w {program.link_flags}"]
@@ -114,19 +114,23 @@ def build(program: Program, folders: Folders, steps: Steps, architecture: str = 
         command = [go, "build", *flags, "-o", str(unfinished), program.package]
         run(command, cwd=program.source, env=_go_env(folders, architecture))
 
-    with steps.step(f"building {program.name} from its Go modules", usually_s=program.usually_s):
-        try:
-            build_once(target, compile_to)
-        except CommandFailed as failed:
-            raise Refusal(
-                f"{program.name} could not be built: {failed}.",
-                "Look whether the Go module proxy answers and the disk has space, then run the same command again: "
-                "what was built stays.",
-                ExitCode.BUILD_FAILED,
-            ) from failed
-    keep_newest(target, f"{program.name}-{'[0-9a-f]' * DIGITS}*")
-    if program not in ALL:  # these share what is compiled, and manifests are still to be taken from their modules
-        _forget(folders)
+    with _ONE_BUILD:
+        if not go_root().exists():
+            toolchain.fetch(steps)
+        with steps.step(f"building {program.name} from its Go modules", usually_s=program.usually_s):
+            try:
+                build_once(target, compile_to)
+            except CommandFailed as failed:
+                raise Refusal(
+                    f"{program.name} could not be built: {failed}.",
+                    "Look whether the Go module proxy answers and the disk has space, then run the same command "
+                    "again: what was built stays.",
+                    ExitCode.BUILD_FAILED,
+                ) from failed
+        keep_newest(target, f"{program.name}-{'[0-9a-f]' * DIGITS}*")
+        # Those of a cluster share what is compiled, and manifests are still to be taken from their modules.
+        if program not in ALL and (are_built(folders) or not path_of(KUBE, folders).exists()):
+            _forget(folders)
     return target
 
 
