@@ -7,6 +7,7 @@ root. What k3d and kind are told here follows their documentation. No Docker was
 from __future__ import annotations
 
 import json
+import os
 import shutil
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
@@ -44,7 +45,10 @@ class Maker:
 
 def _create_by_kind(nodes: int) -> tuple[Sequence[str], str]:
     """The first machine is the control plane and carries pods too."""
-    roles = [{"role": "control-plane"}, *({"role": "worker"} for _ in range(nodes - 1))]
+    # kind removes the taint itself from a cluster of one machine only, and fails there when it finds none.
+    untainted = yaml.safe_dump({"kind": "InitConfiguration", "nodeRegistration": {"taints": []}})
+    first = {"role": "control-plane", "kubeadmConfigPatches": [untainted] if nodes > 1 else []}
+    roles = [first, *({"role": "worker"} for _ in range(nodes - 1))]
     settings = {"kind": "Cluster", "apiVersion": "kind.x-k8s.io/v1alpha4", "nodes": roles}
     words = ["create", "cluster", "--name", CLUSTER, "--wait", _READY_WITHIN, "--config", "-"]
     return words, yaml.safe_dump(settings)
@@ -84,6 +88,11 @@ MAKERS = {maker.name: maker for maker in (K3D, KIND)}
 
 def _docker(*words: str, check: bool = True) -> str:
     return run(["docker", *words], within=LONGEST_S, check=check).stdout
+
+
+def _root() -> Need:
+    root = os.geteuid() == 0
+    return Need("root", root, "yes" if root else "no", "run with sudo", ExitCode.NOT_ROOT)
 
 
 @dataclass(frozen=True)
@@ -165,6 +174,11 @@ class DockerPlatform:
 
     def up(self, nodes: int, archives: Archives = tuple) -> None:
         self._require_tools()
+        if not (root := _root()).present:  # before a cluster is made that could get no images
+            sentence = f"holdfast needs root to build the images for {self.name}."
+            raise Refusal(
+                sentence, "Run it with sudo, or test a cluster of yours: HOLDFAST_CONTEXT names it.", root.exit_code
+            )
         if machines := self.engine.names():
             self.engine.start(machines)  # those that lost power
         else:
@@ -189,7 +203,7 @@ class DockerPlatform:
             ) from failed
 
     def _require_tools(self) -> None:
-        missing = [need.what for need in self.doctor() if not need.present]
+        missing = [need.what for need in self._tools() if not need.present]
         if missing:
             raise Refusal(
                 f"{self.name} needs {' and '.join(missing)}.",
@@ -228,6 +242,9 @@ class DockerPlatform:
         return PlatformStatus(self.name, running=whole, summary=summary, nodes=nodes)
 
     def doctor(self) -> list[Need]:
+        return [*self._tools(), _root()]
+
+    def _tools(self) -> list[Need]:
         tools = {"docker": "your distribution", self.name: self.maker.source}
         return [
             Need(tool, shutil.which(tool) is not None, shutil.which(tool) or "not on PATH", f"from {source}")

@@ -37,6 +37,11 @@ class Shell:
         return CompletedProcess(words, 0, answers.get(words[1], "a kubeconfig"), "")
 
 
+@pytest.fixture(autouse=True)
+def _as_root(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("os.geteuid", lambda: 0)
+
+
 @pytest.fixture
 def shell(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Shell:
     made = Shell()
@@ -74,11 +79,22 @@ def test_a_cluster_is_made_once_and_images_are_loaded_once(shell: Shell, maker: 
 
 
 def test_the_control_plane_of_kind_is_one_of_the_machines() -> None:
-    assert yaml.safe_load(KIND.create(3)[1])["nodes"] == [
-        {"role": "control-plane"},
-        {"role": "worker"},
-        {"role": "worker"},
-    ]
+    first, *others = yaml.safe_load(KIND.create(3)[1])["nodes"]
+    assert (first["role"], others) == ("control-plane", [{"role": "worker"}] * 2)
+    (patch,) = first["kubeadmConfigPatches"]
+    assert yaml.safe_load(patch) == {"kind": "InitConfiguration", "nodeRegistration": {"taints": []}}
+    assert "taints" not in KIND.create(1)[1], "there kind removes the taint itself"
+
+
+@both
+def test_without_root_no_cluster_is_made(shell: Shell, maker: Maker, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("os.geteuid", lambda: 1000)  # some user
+    platform = DockerPlatform(maker)
+    with pytest.raises(Refusal, match=f"root to build the images for {maker.name}") as refused:
+        platform.up(3)
+    assert (refused.value.exit_code, shell.asked) == (ExitCode.NOT_ROOT, [])
+    assert [need.what for need in platform.doctor() if not need.present] == ["root"]
+    assert platform.status().running, "looking needs no root"
 
 
 @both
