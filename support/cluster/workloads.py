@@ -74,6 +74,11 @@ def takes_pods(machine: Json) -> bool:
     return is_ready(machine) and not machine.get("spec", {}).get("unschedulable")
 
 
+def is_reserved(machine: Json) -> bool:
+    """Whether a taint keeps ordinary pods off a machine, as it does off a control plane or a virtual machine."""
+    return any(one["effect"] in ("NoSchedule", "NoExecute") for one in machine.get("spec", {}).get("taints", []))
+
+
 def claims_of(pod: Json) -> dict[str, str]:
     """What a pod keeps for longer than it lives: name of the volume -> name of the claim."""
     volumes = pod["spec"].get("volumes", [])

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from functools import cached_property
 
 from support.cluster import ApiError, Cluster, Json
-from support.cluster.workloads import instances, is_ready, takes_pods
+from support.cluster.workloads import instances, is_ready, is_reserved, takes_pods
 from support.faults import volumes
 from support.faults.processes import Place, unstoppable
 from support.faults.scripts import DATABASE_MEMBER, SERVER_ALONE, Processes
@@ -46,8 +46,18 @@ class Needs:
         return self._profile.lacking(word)
 
     def _machines(self, number: int) -> str:
-        ready = [body for body in self._nodes if takes_pods(body)]
-        return "" if len(ready) >= number else f"needs {number} machines, {len(ready)} are ready and not cordoned"
+        fit = [body for body in self._nodes if takes_pods(body) and (not is_reserved(body) or self._is_used(body))]
+        return (
+            ""
+            if len(fit) >= number
+            else f"needs {number} machines, {len(fit)} are ready and neither cordoned nor tainted"
+        )
+
+    def _is_used(self, machine: Json) -> bool:
+        """A machine that is reserved may be reserved for this very system."""
+        home, parts = self._profile.cluster.namespace, self._profile.entries.values()
+        pods = (pod for part in parts for pod in instances(self._cluster, home, part))
+        return any(pod["spec"].get("nodeName") == machine["metadata"]["name"] for pod in pods)
 
     @cached_property
     def _nodes(self) -> list[Json]:

@@ -8,7 +8,11 @@ import pytest
 
 from support.cluster.workloads import instances, is_ready
 from support.profiles.model import Workload
+from support.running.needs import Needs
+from support.running.tags import needs
+from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
+from support.tests.fakes.faults_fakes import PARTS, shop
 
 NS = "shop"
 LABELS = {"app": "till"}
@@ -49,3 +53,23 @@ def test_what_has_finished_is_no_instance_and_what_is_leaving_still_is() -> None
     found = instances(api.cluster(), NS, part("StatefulSet"))
     assert [pod["metadata"]["name"] for pod in found] == ["till-0"]
     assert not any(is_ready(api.get("pods", f"till-{number}", NS)) for number in range(3))
+
+
+@pytest.mark.parametrize(
+    ("spec", "used", "counts"),
+    [
+        ({"unschedulable": True}, "one", False),
+        ({"taints": [{"effect": "NoSchedule"}]}, "two", False),
+        ({"taints": [{"effect": "NoExecute"}]}, "two", False),
+        ({"taints": [{"effect": "PreferNoSchedule"}]}, "two", True),
+        ({"taints": [{"effect": "NoSchedule"}]}, "one", True),
+    ],
+)
+def test_a_machine_counts_only_if_instances_can_go_there(spec: dict[str, Any], used: str, counts: bool) -> None:
+    cluster = shop()
+    cluster.objects["nodes", None, "one"]["spec"] = spec
+    for number in range(3):
+        cluster.objects["pods", NS, f"db-{number}"]["spec"] = {"nodeName": used}
+    profile = fake(cluster=fake(namespace=NS), entries=PARTS)
+    lacking = Needs(cluster.as_cluster(), fake(), profile).lacking(needs(["needs.nodes.3"]))
+    assert lacking == ("" if counts else "needs 3 machines, 2 are ready and neither cordoned nor tainted")
