@@ -17,7 +17,7 @@ from support.components.recovery import (
     read_strength,
     sizes,
 )
-from support.components.workloads.workloads import Pod
+from support.components.workloads.workloads import Pod, all_pods
 from support.errors import Refusal
 from support.expect import expect
 from support.faults import history
@@ -134,6 +134,7 @@ def injector(world: World) -> Injector:
         system, runner = world.installation, world.suite.faults().runner
         _await_departures(world)
         runner.check(system.namespace)
+        _demand_running(world)
         _demand_rest(world)
         made = Injector(world, runner, count_restarts(system), sizes(system), arrangement(system))
     world.things.put(made)
@@ -166,6 +167,21 @@ def _await_departures(world: World) -> None:
     nobody: ComplaintMatcher[list[str]] = without_complaints("no instance on its way out", list)
     reason = "Instances that are on their way out must have left before anything is broken"
     world.eventually(leaving, nobody, _LONGEST_DEPARTURE_S, reason)
+
+
+def _demand_running(world: World) -> None:
+    """What restarts again and again is ready for moments, and its restarts would be booked on the fault.
+
+    Restarts that earlier faults explain are no trouble. Those of a system that has just started get as long to be over
+    as they would get after a fault.
+    """
+
+    def troubled(_: Deadline) -> list[str]:
+        return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
+
+    running: ComplaintMatcher[list[str]] = without_complaints("every instance running before anything is broken", list)
+    reason = "An instance does not keep running, and nothing was broken on purpose"
+    world.eventually(troubled, running, FULL_STRENGTH_S, reason)
 
 
 def _demand_rest(world: World) -> None:

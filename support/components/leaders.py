@@ -8,10 +8,11 @@ from typing import Protocol
 
 from support.errors import ExitCode, Refusal
 from support.matchers import ComplaintMatcher, without_complaints
-from support.waiting import Deadline
+from support.waiting import SYSTEM_CLOCK, Deadline
 from support.world import World
 
 _LOOK_S = 10.0  # seconds for one look at all servers
+_NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +60,12 @@ def demand_one_leader(world: World, store: Led) -> None:
     """Raises AssertionError unless everybody soon names the same leader, and goes on doing so where labels tell it."""
     limits = world.suite.limits
     lasting = limits.steady if store.labelled else 0.0
-    world.eventually(store.leadership, has_one_leader(), limits.at_rest, "It is not certain who leads", lasting=lasting)
+
+    def pause(deadline: Deadline) -> None:
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
+
+    reason = "It is not certain who leads"
+    world.eventually(store.leadership, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
 
 
 def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:

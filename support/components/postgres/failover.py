@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Self
 
-from support.components.fault_injection import warm_up
+from support.components.fault_injection import injector, warm_up
 from support.components.incident import Figure, Incident, Judged, judge_after_end
-from support.components.leaders import refuse_loss
+from support.components.leaders import demand_one_leader, refuse_loss
 from support.components.postgres.cluster import ClusterView
 from support.components.postgres.settings import PAUSED, FailoverSettings
 from support.components.traffic import DIRECT
@@ -44,12 +44,15 @@ class Failover(Incident):
     def begin(cls, world: World) -> Self:
         """Before the fault, with enough writes confirmed. Raises Unknown when nobody leads.
 
-        Raises Broken while the failover is paused: nobody would even start again what has crashed.
+        Raises Broken while the failover is paused: nobody would even start again what has crashed. Also when
+        it is not certain who leads: the fault might hit the wrong member.
         """
         system = world.installation
         if system.database.manager.timing(system.database.view(Deadline(_LOOK_S)).settings, system.clients()).paused:
             raise Broken(f"The database would not come back by itself, so nothing was stopped.\nSeen:      {PAUSED}")
         refuse_loss(world, system.database)
+        if not injector(world).struck:  # after an earlier fault of the scenario a member may rightly be silent
+            demand_one_leader(world, system.database)
         warm_up(world)
         view = system.database.view(Deadline(_LOOK_S))
         if view.leader is None or not view.timeline:

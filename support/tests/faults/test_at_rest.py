@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from threading import Timer
-from typing import cast
+from typing import Any, cast
 
 import pytest
 
-from support.components import fault_injection
+from support.components import fault_injection, leaders
+from support.components.postgres.failover import Failover
+from support.components.workloads.workloads import Parts
 from support.errors import Refusal
+from support.faults import history
 from support.faults.base import FaultRunner
 from support.faults.guards import Guards
 from support.limits import Limits
@@ -39,8 +43,9 @@ class Store:
 
 
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
-    parts = fake(bodies=lambda _: cluster.list("pods", "shop"))
-    system = fake(cluster=cluster, namespace="shop", parts=parts, profile=fake(entries=PARTS))
+    profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get)
+    parts = fake(bodies=lambda _: cluster.list("pods", "shop"), pods=Parts(cluster.as_cluster(), profile).pods)
+    system = fake(cluster=cluster, namespace="shop", parts=parts, profile=profile)
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")
     suite = fake(limits=Limits(at_rest=0.3), run="run", faults=lambda: fake(runner=runner))
     return cast(
@@ -95,3 +100,72 @@ def test_an_instance_that_should_have_left_long_ago_is_refused_at_once() -> None
     cluster.objects["pods", "shop", "db-1"]["status"]["conditions"] = []
     with pytest.raises(Refusal, match="db-1 in shop is still on its way out"):
         fault_injection.injector(world_of(cluster))
+
+
+class Clock:
+    """Time that passes only in pauses."""
+
+    time = 0.0
+
+    def now(self) -> float:
+        return self.time
+
+    def sleep(self, seconds: float) -> None:
+        self.time += seconds
+
+
+def restarted(cluster: FakeCluster, clock: Clock) -> World:
+    """db-1 is ready just now, after its fifth run, which lasted 15 s."""
+    now = datetime.now(UTC)
+    ended = {"startedAt": (now - timedelta(seconds=15)).isoformat(), "finishedAt": now.isoformat()}
+    (container,) = cluster.objects["pods", "shop", "db-1"]["status"]["containerStatuses"]
+    container |= {"restartCount": 5, "state": {"running": {"startedAt": now.isoformat()}}}
+    container["lastState"] = {"terminated": ended}
+    world: Any = world_of(cluster)
+    world.eventually = partial(eventually, clock=clock)
+    return cast(World, world)
+
+
+def test_nothing_is_broken_in_a_good_moment_of_what_restarts_again_and_again() -> None:
+    with pytest.raises(Broken, match="db-1 restarts again and again"):
+        fault_injection.injector(restarted(shop(), Clock()))  # for the cluster no time passes: it has always just ended
+
+
+def test_restarts_by_an_earlier_fault_cost_no_time() -> None:
+    cluster, clock = shop(), Clock()
+    history.remember(cluster.as_cluster(), "db-1", 0)
+    fault_injection.injector(restarted(cluster, clock))
+    assert clock.time == 0
+
+
+def test_restarts_that_are_over_are_waited_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster, clock = shop(), Clock()
+    monkeypatch.setattr(cluster, "now", lambda: datetime.now(UTC) + timedelta(seconds=clock.time))
+    assert fault_injection.injector(restarted(cluster, clock))
+
+
+def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
+    """A scenario whose database has two members labelled as leader in every other second."""
+    clock = Clock()
+    monkeypatch.setattr(leaders, "SYSTEM_CLOCK", clock, raising=False)
+    world: Any = world_of(shop())
+    world.eventually, world.suite.limits = partial(eventually, clock=clock), Limits()
+    world.installation.clients, world.installation.profile.allow = list, fake(data_loss="for tests")
+    world.installation.database = fake(
+        labelled=True,
+        leadership=lambda _: leaders.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
+        view=lambda _: fake(settings={}),
+        manager=fake(timing=lambda *_: fake(paused=False)),
+    )
+    return world
+
+
+def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = flapping(monkeypatch)
+    with pytest.raises(Broken, match="It is not certain who leads"):
+        leaders.demand_one_leader(world, world.installation.database)
+
+
+def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(Broken, match="It is not certain who leads"):
+        Failover.begin(flapping(monkeypatch))
