@@ -17,7 +17,7 @@ from support.cluster.errors import Unreachable
 from support.cluster.rights import Right, lacking
 from support.cluster.workloads import is_ready, not_started
 from support.errors import ExitCode, Refusal
-from support.observers.install import NAMESPACE
+from support.observers.install import NAMESPACE, REFUSED_S, why_refused
 from support.profiles.observer import Source
 from support.waiting import Broken, Deadline, Unknown, eventually
 
@@ -78,12 +78,16 @@ class Job:
         """The name of a pod that runs. Raises Refusal when none does in time, or the Job makes no more."""
         remedy, found = f"Look at `holdfast kubectl -n {NAMESPACE} get events`.", list[str]()
 
-        def held_up(_: Deadline) -> str:
-            status = self.cluster.get("jobs", self.name, NAMESPACE).get("status", {})
-            for ended in (one for one in status.get("conditions", []) if one["status"] == "True"):
+        def held_up(deadline: Deadline) -> str:
+            job = self.cluster.get("jobs", self.name, NAMESPACE)
+            for ended in (one for one in job.get("status", {}).get("conditions", []) if one["status"] == "True"):
                 raise Refusal(f"The suite's Job has ended: {ended.get('message')}.", remedy, ExitCode.PLATFORM_FAILED)
             found[:] = [name for name in self.living() if name not in lost]
-            told = (not_started(pod["status"]) for pod in self._pods())
+            told = [not_started(pod["status"]) for pod in self._pods()]
+            # Not after a lost pod: that one may have filled a quota until a moment ago.
+            if not (told or lost) and within - deadline.left() > REFUSED_S and (words := self._why_refused(job)):
+                sentence = f"The suite's pod may not run in the namespace {NAMESPACE}: {words}"
+                raise Refusal(sentence, remedy, ExitCode.PLATFORM_FAILED)
             return "" if found else next(filter(None, told), "no pod was made")
 
         try:
@@ -101,6 +105,11 @@ class Job:
             return json.loads(done.stdout)
         except ValueError as error:
             raise ApiError(0, f"{function} ended with {done.code}", done.stderr.strip().rpartition("\n")[2]) from error
+
+    def _why_refused(self, job: dict[str, Any]) -> str:
+        with contextlib.suppress(ApiError):  # whoever starts the Job need not have the right to read events
+            return why_refused(self.cluster, job)
+        return ""
 
     def _pods(self) -> list[dict[str, Any]]:
         return self.cluster.list("pods", NAMESPACE, f"job-name={self.name}")

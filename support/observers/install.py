@@ -34,7 +34,7 @@ RESTRICTED_POD: Json = {
 RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 _DIGEST = "holdfast.dev/digest"
 _ASKED = "holdfast.dev/asked-again"
-_REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
+REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
 _EARLY = "looking up service account"  # a new namespace has none yet: its controller tries again
 _PULL_S = 90.0  # seconds in which a machine tries several times to get an image: one failure may be chance
 _DIGEST_LENGTH = 16  # hexadecimal digits; enough to tell two versions of a few files apart
@@ -92,7 +92,7 @@ class Workload:
                     f"The suite's {self.name} does not run, because no machine gets its image ({sight.no_image})."
                 )
                 raise NotInstalled(f"{sentence} Name another one in the profile: observer.image.")
-            if not sight.pods and passed > _REFUSED_S:
+            if not sight.pods and passed > REFUSED_S:
                 self._tell_refusal(cluster)
             return sight
 
@@ -149,15 +149,19 @@ class Workload:
 
     def _tell_refusal(self, cluster: Cluster) -> None:
         """Raises NotInstalled with the API server's own words when it lets no pod be made."""
-        found = cluster.get(self.kind, self.name, NAMESPACE)
-        conditions = found.get("status", {}).get("conditions", [])
-        told = [one for one in conditions if one["type"] == "ReplicaFailure" and one["status"] == "True"]
-        # A DaemonSet has no such condition, only events.
-        fields = f"involvedObject.uid={found['metadata']['uid']},reason=FailedCreate"
-        told += sorted(cluster.list("events", NAMESPACE, fields=fields), key=lambda one: str(one.get("lastTimestamp")))
-        words = str(told[-1]["message"]).rpartition("Error creating: ")[2] if told else _EARLY
-        if _EARLY not in words:
+        if words := why_refused(cluster, cluster.get(self.kind, self.name, NAMESPACE)):
             raise NotInstalled(f"The suite's {self.name} may not run in the namespace {NAMESPACE}: {words}")
+
+
+def why_refused(cluster: Cluster, owner: Json) -> str:
+    """The API server's own words when it lets a workload or Job of the suite make no pod; else empty."""
+    conditions = owner.get("status", {}).get("conditions", [])
+    told = [one for one in conditions if one["type"] == "ReplicaFailure" and one["status"] == "True"]
+    # A DaemonSet or a Job has no such condition, only events.
+    fields = f"involvedObject.uid={owner['metadata']['uid']},reason=FailedCreate"
+    told += sorted(cluster.list("events", NAMESPACE, fields=fields), key=lambda one: str(one.get("lastTimestamp")))
+    words = str(told[-1]["message"]).rpartition("Error creating: ")[2] if told else ""
+    return "" if _EARLY in words else words
 
 
 def _packed(packages: Sequence[str]) -> bytes:

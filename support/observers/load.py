@@ -18,7 +18,7 @@ from support.cluster.client import Cluster
 from support.cluster.errors import ApiError
 from support.cluster.workloads import not_started
 from support.observers.attempts import Attempt, lateness
-from support.observers.install import NAMESPACE, RESTRICTED, RESTRICTED_POD
+from support.observers.install import NAMESPACE, RESTRICTED, RESTRICTED_POD, why_refused
 from support.observers.verdicts import Verdict
 from support.profiles.observer import Source
 
@@ -135,6 +135,8 @@ class LoadRun:
         if len(self._by_pod()) == len(self._rates):
             return ""
         told = [not_started(pod.get("status", {})) for pod in self._pods()]
+        if len(told) < len(self._rates):
+            told.append(why_refused(self._cluster, self._cluster.get("jobs", self.name, NAMESPACE)))
         return next(filter(None, told), "no request has been made yet")
 
     def over(self) -> bool:

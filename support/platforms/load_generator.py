@@ -7,6 +7,8 @@ import zlib
 from pathlib import Path
 
 from support.cluster import Cluster
+from support.cluster.workloads import is_reserved, takes_pods
+from support.errors import ExitCode, Refusal
 from support.observers.install import NAMESPACE
 from support.observers.load import Generator
 from support.profiles.observer import Source
@@ -21,7 +23,13 @@ def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
     from support.platforms.embedded import programs
     from support.platforms.embedded.layout import Folders
 
-    architecture = str(cluster.list("nodes")[0]["metadata"]["labels"][_ARCHITECTURE])
+    fit = (
+        one["metadata"].get("labels", {}) for one in cluster.list("nodes") if takes_pods(one) and not is_reserved(one)
+    )
+    architecture = next((str(labels[_ARCHITECTURE]) for labels in fit if _ARCHITECTURE in labels), "")
+    if not architecture:
+        remedy = f"One must be ready, neither cordoned nor tainted, and have the label {_ARCHITECTURE}."
+        raise Refusal("No machine takes the pods that make load.", remedy, ExitCode.PLATFORM_FAILED)
     return programs.build(programs.VEGETA, Folders.of_user(), steps, architecture), architecture
 
 

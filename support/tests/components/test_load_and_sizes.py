@@ -31,7 +31,7 @@ from support.profiles.observer import Source
 from support.progress import Steps
 from support.tests.components.test_capacity import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
-from support.tests.fakes.faults_fakes import FakeCluster
+from support.tests.fakes.faults_fakes import FakeCluster, machine
 from support.tests.fakes.shop_profile import SHOP
 from support.waiting import Unknown
 
@@ -130,7 +130,12 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
     monkeypatch.setattr(cluster, "apply", apply, raising=False)
     monkeypatch.setattr(programs, "build", lambda *_: program)
     monkeypatch.setattr(load_generator, "_PART", 1000)
-    cluster.put("nodes", {"metadata": {"name": "one", "labels": {"kubernetes.io/arch": "arm64"}}})
+    cluster.put("nodes", machine("off", ready=False))
+    with pytest.raises(Refusal, match="No machine takes"):
+        load_generator.built_for(cluster.as_cluster(), Steps())
+    for name, architecture, taints in (("virtual", "amd64", [{"effect": "NoSchedule"}]), ("one", "arm64", [])):
+        metadata = {"name": name, "labels": {"kubernetes.io/arch": architecture}}
+        cluster.put("nodes", machine(name) | {"metadata": metadata, "spec": {"taints": taints}})
     made = load_generator.provide(cluster.as_cluster(), Source(image="python:3.11"), Steps())
     assert (len(made.parts), made.machines) == (len(list(given.iterdir())), {"kubernetes.io/arch": "arm64"})
     assert len(made.parts) > 3
@@ -160,6 +165,7 @@ def test_the_requests_of_all_pods_are_judged_together(
     fake = FakeJobs()
     monkeypatch.setattr(fake, "logs", logs, raising=False)
     load = LoadRun(fake.as_cluster(), PLAN, replace(GENERATOR, source=Source(load_per_pod=1)), "r1")
+    load.start()
     for one in begun:
         metadata = {"name": str(one), "labels": {"job-name": load.name}}
         fake.put("pods", {"metadata": metadata, "status": {"phase": "Running"}}, "holdfast")
@@ -174,6 +180,15 @@ def test_a_load_that_finds_no_room_says_so() -> None:
     body = {"metadata": {"name": "l", "labels": {"job-name": load.name}}, "status": {"phase": "Pending"}}
     fake.put("pods", {**body, "status": {"phase": "Pending", "conditions": [full]}}, "holdfast")
     assert load.held_up() == "cannot be placed: 0/3 nodes are available: 3 Insufficient cpu"
+
+
+def test_a_load_whose_pod_is_refused_says_so_in_the_clusters_words() -> None:
+    fake = FakeJobs()
+    load = LoadRun(fake.as_cluster(), PLAN, GENERATOR, "r1")
+    load.start()
+    assert load.held_up() == "no request has been made yet"
+    fake.put("events", {"metadata": {"name": "e"}, "message": "Error creating: exceeded quota"}, "holdfast")
+    assert load.held_up() == "exceeded quota"
 
 
 def test_every_request_of_a_load_is_counted() -> None:

@@ -10,10 +10,11 @@ import pytest
 import yaml
 
 from support.cleaning import CleanUps
-from support.cluster.errors import Unreachable
+from support.cluster.errors import ApiError, Unreachable
 from support.equipment import source_of_pods
 from support.errors import Refusal
 from support.faults import janitor
+from support.in_cluster import job
 from support.observers import install, observer
 from support.observers.install import NAMESPACE, NotInstalled
 from support.observers.strangers import Strangers, remove_left
@@ -72,7 +73,7 @@ def test_the_observer_works_where_it_can(
 
 
 def test_why_no_pod_may_be_made_is_told_in_the_clusters_words(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(install, "_REFUSED_S", 0.0)
+    monkeypatch.setattr(install, "REFUSED_S", 0.0)
     api = installed({"a": True}, {})
     api.put(
         "events",
@@ -87,8 +88,20 @@ def test_why_no_pod_may_be_made_is_told_in_the_clusters_words(monkeypatch: pytes
     assert [call.rpartition("/")[2] for call in api.mutating] == ["observer"], "its controller is asked to try again"
 
 
+def test_why_the_suites_own_pod_may_not_be_made_is_told_too(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(job, "REFUSED_S", 0.0)
+    api = FakeApi()
+    api.put("jobs", "suite", NAMESPACE)
+    api.put("events", "suite.1", NAMESPACE, message=f"Error creating: {REFUSED}")
+    with pytest.raises(Refusal, match=f"may not run in the namespace holdfast: {REFUSED}"):
+        job.Job(api.cluster(), "suite").await_pod([], 1)
+    api.failing["events"] = ApiError(403, "Forbidden", "events")
+    with pytest.raises(Refusal, match="no pod was made"):
+        job.Job(api.cluster(), "suite").await_pod([], 0.1)
+
+
 def test_a_namespace_that_is_too_new_refuses_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(install, "_REFUSED_S", 0.0)
+    monkeypatch.setattr(install, "REFUSED_S", 0.0)
     api = installed({"a": True}, {})
     api.put("events", "observer.1", NAMESPACE, message='forbidden: error looking up service account "default"')
     with pytest.raises(NotInstalled, match="no pod was made"):
