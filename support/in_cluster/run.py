@@ -11,17 +11,19 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from behave.configuration import Configuration
 from hamcrest import equal_to
 
 from support import interrupts
 from support.cluster import ApiError
-from support.cluster.workloads import is_ready
+from support.cluster.workloads import instances, is_ready
 from support.equipment import IMAGE_VARIABLE, source_of_pods
 from support.errors import ExitCode, Refusal
 from support.evidence.places import RUN_DIR_VARIABLE
 from support.evidence.report import write_environment
 from support.faults import intents
 from support.faults.lease import RunLease
+from support.feature_files import features_of
 from support.in_cluster import archives
 from support.in_cluster.agent import PROJECT, RUN
 from support.in_cluster.job import HOME, Job, refuse_without_rights
@@ -33,7 +35,8 @@ from support.platforms.existing import EXISTING
 from support.profiles import Profile
 from support.progress import Steps
 from support.running.again import DONE, RED_STEP
-from support.running.order import SEED_VARIABLE, seed_from
+from support.running.order import SEED_VARIABLE, chosen_tags, seed_from
+from support.running.rights import uses_of
 from support.settings import new_run, settings_from
 from support.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
 
@@ -68,6 +71,11 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
     finally:
         if run.lost:
             write_environment(run.results, {"Pods of the suite that were lost": ", ".join(run.lost)})
+
+
+def _may_make_load(words: Sequence[str]) -> bool:
+    """Load is a fault: a run that breaks nothing makes none, and needs no Go modules for its generator."""
+    return "faults" in uses_of(chosen_tags((feature for _, feature in features_of()), Configuration([*words])))
 
 
 @dataclass(slots=True)
@@ -123,7 +131,7 @@ class _Run:
         }
         contents |= {f"{RUN}/results/{file.name}": file for file in self.results.glob("*-result.json")}
         contents |= {f"{RUN}/results/{name}": words for name, words in self.red.items()}
-        if any(profile.web for profile in self.profiles.values()):
+        if any(profile.web for profile in self.profiles.values()) and _may_make_load(self.words):
             program, _ = load_generator.built_for(cluster, self.steps)
             contents[f"cache/{program.relative_to(cache_dir())}"] = program
         # Under the name that the context has outside: a profile may allow no other.
@@ -191,10 +199,10 @@ class _Run:
     def _await_repair(self) -> None:
         """What the lost pod had broken must not count against the system. What stays broken, the scenarios tell."""
         cluster = self.job.cluster
+        parts = [(one.cluster.namespace, part) for one in self.profiles.values() for part in one.entries.values()]
 
         def left(_: Deadline) -> int:
-            pods = [pod for one in self.profiles.values() for pod in cluster.list("pods", one.cluster.namespace)]
-            unready = [pod for pod in pods if pod["status"]["phase"] in ("Pending", "Running") and not is_ready(pod)]
+            unready = [pod for home, part in parts for pod in instances(cluster, home, part) if not is_ready(pod)]
             return len([*RunLease(cluster, "").leases(), *intents.read_all(cluster), *unready])
 
         with self.steps.step("waiting until nothing is broken", usually_s=45), contextlib.suppress(Broken, Unknown):

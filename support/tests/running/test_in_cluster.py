@@ -14,7 +14,13 @@ from typing import Any
 import pytest
 from hamcrest import equal_to
 
-from support.in_cluster import agent, archives
+from support.in_cluster import agent, archives, run
+from support.in_cluster.job import Job
+from support.paths import cache_dir
+from support.platforms import load_generator
+from support.progress import Steps
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
 from support.waiting import eventually
 
 Pod = subprocess.Popen[bytes]
@@ -77,3 +83,28 @@ def test_a_pod_that_nobody_asks_repairs_and_completes_its_job(pod: Pod) -> None:
     os.utime("asked", (0, 0))
     assert pod.wait(_WITHIN_S) == 0
     assert Path(agent.PROJECT, "repaired").exists()
+
+
+def run_in(cluster: FakeCluster, *words: str) -> run._Run:
+    profile = fake(web={"shop": None}, cluster=fake(namespace="shop"), entries=PARTS)
+    return run._Run(Job(cluster.as_cluster(), "suite"), {"shop": profile}, words, {}, Path("no results"), Steps())
+
+
+@pytest.mark.parametrize(("tag", "sent"), [("@smoke", False), ("@WB-109", True), ("@HD-321", True)])
+def test_a_run_that_breaks_nothing_builds_no_load_generator(
+    monkeypatch: pytest.MonkeyPatch, tag: str, sent: bool
+) -> None:
+    monkeypatch.setattr(load_generator, "built_for", lambda *_: (cache_dir() / "vegeta", "arm64"))
+    monkeypatch.setattr(archives, "packed", lambda contents: " ".join(contents).encode())
+    assert (b"vegeta" in run_in(shop(), "--tags", tag)._own("server")) == sent
+
+
+@pytest.mark.parametrize(("owner", "waited_for"), [("StatefulSet", 1), ("Job", 0)])
+def test_after_a_lost_pod_only_own_instances_are_waited_for(
+    monkeypatch: pytest.MonkeyPatch, owner: str, waited_for: int
+) -> None:
+    cluster, seen = shop(), list[int]()
+    cluster.put("pods", ready_pod("unready", ready=False, owner=owner), "shop")
+    monkeypatch.setattr(run, "eventually", lambda look, *_, **__: seen.append(look(None)))
+    run_in(cluster)._await_repair()
+    assert seen == [waited_for]
