@@ -35,7 +35,6 @@ class Usage:
     figures: Sequence[Figure]
     announced: str  # why the figures are not announced as available; empty when they are
     error: str = ""  # why there are none
-    own: frozenset[str] = frozenset()  # instances of the shop: a guest may be idle, or a job that has just begun
 
     def __str__(self) -> str:
         ages = [figure.age for figure in self.figures]
@@ -51,9 +50,13 @@ def read(system: Installation) -> Usage:
     except ApiError as failed:
         error = f"{failed}"
     pods = system.cluster.list("pods", system.namespace)
-    running = {pod["metadata"]["name"]: _containers(pod) for pod in pods if _is_running(pod)}
-    own = frozenset(pod.name for word in system.profile.entries for pod in system.parts.pods(word))
-    return Usage(running, figures, announced, error, own)
+    own = {pod.name for word in system.profile.entries for pod in system.parts.pods(word)}
+    # They may be idle, just begun, or on a dead machine. Figures of a pod that is not there at all stay, and are wrong.
+    guests = {pod["metadata"]["name"] for pod in pods} - own
+    running = {
+        pod["metadata"]["name"]: _containers(pod) for pod in pods if _is_running(pod) and pod["metadata"]["name"] in own
+    }
+    return Usage(running, [one for one in figures if one.pod not in guests], announced, error)
 
 
 def _announced(system: Installation) -> str:
@@ -103,7 +106,7 @@ def is_known(seconds: float) -> ComplaintMatcher[Usage]:
             return [f"autoscaler has no metrics: metrics API not available ({usage.announced or usage.error})"]
         found = [] if usage.running else ["nothing runs"]
         known = {figure.pod for figure in usage.figures}
-        found += [f"nothing is known of {name}" for name in sorted(usage.own.intersection(usage.running) - known)]
+        found += [f"nothing is known of {name}" for name in sorted(set(usage.running) - known)]
         found += [f"{name} is told of and does not run" for name in sorted(known - set(usage.running))]
         for figure in usage.figures:
             if figure.age > seconds or figure.age < -_SKEW_S:
@@ -111,7 +114,7 @@ def is_known(seconds: float) -> ComplaintMatcher[Usage]:
             lacking = usage.running.get(figure.pod, frozenset()) ^ set(figure.containers)
             found += [f"{figure.pod}: {name} is missing or strange" for name in sorted(lacking)]
             for name, (processors, memory) in figure.containers.items():
-                if memory <= 0 or processors < 0 or (processors == 0 and figure.pod in usage.own):
+                if memory <= 0 or processors <= 0:
                     found.append(f"{figure.pod} ({name}) uses {processors} processors and {memory} bytes")
         return found
 

@@ -68,7 +68,10 @@ class ContainerLog:
 
 
 def read_logs(system: Installation, agreed: LogFormat) -> list[ContainerLog]:
-    """The whole logs of every pod of the namespace, of the present containers and of those before."""
+    """The whole logs of every pod of the namespace, of the present containers and of those before.
+
+    Raises Unknown when one of the system's cannot be read; that of a stranger is passed over.
+    """
     parts = {pod.name: part for part in system.profile.entries for pod in system.parts.pods(part)}
     for job, labels in agreed.jobs.items():
         parts |= {body["metadata"]["name"]: job for body in system.cluster.list("pods", system.namespace, labels)}
@@ -77,11 +80,11 @@ def read_logs(system: Installation, agreed: LogFormat) -> list[ContainerLog]:
         name = body["metadata"]["name"]
         part = parts.get(name, name)
         title, own = agreed.titles.get(part, part), part in (*agreed.own, *agreed.jobs)
-        found += [ContainerLog(part, title, name, own, text) for text in _texts(system, body)]
+        found += [ContainerLog(part, title, name, own, text) for text in _texts(system, body, name in parts)]
     return found
 
 
-def _texts(system: Installation, body: Json) -> Iterator[str]:
+def _texts(system: Installation, body: Json, needed: bool) -> Iterator[str]:
     name = body["metadata"]["name"]
     for status in body.get("status", {}).get("containerStatuses", []):
         try:
@@ -89,7 +92,7 @@ def _texts(system: Installation, body: Json) -> Iterator[str]:
             if status.get("restartCount"):
                 yield system.cluster.logs(system.namespace, name, status["name"], previous=True)
         except ApiError as error:
-            if error.status not in (400, 404):  # not begun yet, or its log of before is gone
+            if needed and error.status not in (400, 404):  # not begun yet, or its log of before is gone
                 raise Unknown(f"the log of {name} cannot be read: {error}") from error
 
 

@@ -12,9 +12,12 @@ from typing import Any
 import pytest
 
 from support.clients.http import Answer
+from support.cluster import ApiError
 from support.components.quota import usage
 from support.components.web import logs, metrics, secrets_in_logs
 from support.systems.jewelry_shop import counters, health_pages, logged_day
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 from support.waiting import Unknown, mismatch
 
 OK: dict[str, Any] = {"status": "ok"}
@@ -153,7 +156,7 @@ def test_without_readings_nothing_is_said_of_counters() -> None:
 
 
 FIGURE = usage.Figure("a", 12.0, {"django": (Decimal("0.01"), Decimal(1024))})
-USAGE = usage.Usage({"a": frozenset({"django"})}, [FIGURE], "", own=frozenset("a"))
+USAGE = usage.Usage({"a": frozenset({"django"})}, [FIGURE], "")
 
 
 def test_figures_of_exactly_the_running_instances_are_accepted() -> None:
@@ -182,13 +185,41 @@ def test_other_figures_are_refused(seen: usage.Usage, words: str) -> None:
     assert words in mismatch(usage.is_known(60), seen)
 
 
-def test_an_idle_guest_of_the_namespace_is_no_lack() -> None:
-    idle = replace(FIGURE, containers={"django": (Decimal(0), Decimal(9))})
-    assert usage.is_known(60).matches(replace(USAGE, figures=[idle], own=frozenset()))
+def with_guests(cluster: FakeCluster) -> Any:
+    """A system of the one instance "a", beside two pods of somebody else's."""
+    for name in ("a", "guest", "just-begun"):
+        cluster.put("pods", ready_pod(name) | {"spec": {"containers": [{"name": "django"}]}}, "shop")
+    parts = fake(pods=lambda _: [fake(name="a")])
+    return fake(cluster=cluster, namespace="shop", profile=fake(entries=["django"]), parts=parts)
 
 
-def test_a_job_that_has_just_begun_needs_no_figures() -> None:
-    assert usage.is_known(60).matches(replace(USAGE, running={**USAGE.running, "migrate": frozenset({"django"})}))
+def test_the_figures_of_guests_are_not_judged() -> None:
+    cluster = FakeCluster()
+    system, available = with_guests(cluster), {"conditions": [{"type": "Available", "status": "True"}]}
+    cluster.put("apiservices", {"metadata": {"name": "v1beta1.metrics.k8s.io"}, "status": available})
+    fresh = {"timestamp": cluster.now().isoformat()}
+    used = [{"name": "django", "usage": {"cpu": "5m", "memory": "1Ki"}}]
+    cluster.put("podmetrics", {"metadata": {"name": "a"}, "containers": used, **fresh}, "shop")
+    cluster.put("podmetrics", {"metadata": {"name": "guest"}, "timestamp": "2020-01-01T00:00:00Z"}, "shop")
+    assert usage.is_known(60).matches(usage.read(system))
+    cluster.put("podmetrics", {"metadata": {"name": "gone"}, **fresh}, "shop")
+    assert "gone is told of and does not run" in mismatch(usage.is_known(60), usage.read(system))
+
+
+def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster, silent = FakeCluster(), {"guest"}
+
+    def log(_: str, pod: str, container: str) -> str:
+        if pod in silent:
+            raise ApiError(500, "InternalError", "no route to host")
+        return "a line"
+
+    monkeypatch.setattr(cluster, "logs", log, raising=False)
+    system, agreed = with_guests(cluster), fake(jobs={}, titles={}, own=["django"])
+    assert [one.pod for one in logs.read_logs(system, agreed)] == ["a", "just-begun"]
+    silent.add("a")
+    with pytest.raises(Unknown, match="the log of a cannot be read"):
+        logs.read_logs(system, agreed)
 
 
 def test_figures_are_read_as_the_cluster_writes_them() -> None:
