@@ -120,7 +120,8 @@ def _prepare_database(database: psycopg.Connection[Any]) -> None:
             seq bigint NOT NULL,
             payload text NOT NULL,
             checksum text NOT NULL,
-            member text NOT NULL DEFAULT coalesce(current_setting('shop.member', true), host(inet_server_addr())),
+            member text NOT NULL
+                DEFAULT coalesce(current_setting('shop.member', true), host(inet_server_addr()), 'its own socket'),
             timeline text NOT NULL DEFAULT left(pg_walfile_name(pg_current_wal_lsn()), 8),
             at timestamptz NOT NULL DEFAULT clock_timestamp()
         );
