@@ -92,6 +92,15 @@ def test_settings_at_home_decide_nothing_here(tmp_path: Path) -> None:
     assert told == {"[None, None, None, None, None, None, None, 'en', None, 'steps', 'environment.py']\n"}
 
 
+def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -> None:
+    (tmp_path / ".behaverc").write_text("[behave]\ntag_expression_protocol = v1\n")
+    program = (
+        "from behave.configuration import Configuration as C; print(C(['--tags=@a or @b']).tag_expression.check(['a']))"
+    )
+    home = {**os.environ, "HOME": str(tmp_path)}
+    assert subprocess.check_output([sys.executable, "-c", program], cwd=project_dir(), env=home) == b"True\n"
+
+
 def test_who_starts_behave_elsewhere_is_told_where() -> None:
     command = [sys.executable, "-m", "behave", "--tags", "@JS-101"]
     ended = subprocess.run(
