@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -161,13 +161,16 @@ class FaultRunner:
         try:
             for marker in marking:
                 marker.mark(marks[0])  # without this moment there is no verdict: better no fault
-            fault.inject(self._cluster)
+            with self._unless_put_back(fault):
+                fault.inject(self._cluster)
             _mark(marking, marks[1])
             took = SYSTEM_CLOCK.now() - begun
             # Its time counts from now, and it has no timer of its own: the janitor would end it too early.
             if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
                 intents.postpone(self._cluster, intent, took)
-            proof = self._prove(fault, within)
+            _refuse_put_back(self._undone(fault))  # then there is no proof to wait for
+            with self._unless_put_back(fault):
+                proof = fault.verify_injected(self._cluster, within)
         except BaseException:
             self._undo(fault, intent.name)
             raise
@@ -180,14 +183,15 @@ class FaultRunner:
         for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
             _refuse_put_back(self._undone(injection.fault))
 
-    def _prove(self, fault: Fault, within: float) -> str:
+    @contextlib.contextmanager
+    def _unless_put_back(self, fault: Fault) -> Iterator[None]:
+        """A fault that is not seen has not failed when somebody else has put it back: that is a Refusal."""
         until = SYSTEM_CLOCK.now() + fault.seconds + _MENDED_AFTER_S  # from then on it may have been the janitor
-        unchanged = self._undone(fault)
         try:
-            return fault.verify_injected(self._cluster, within)
+            yield
         except FaultFailed:
             if SYSTEM_CLOCK.now() < until:
-                _refuse_put_back([name for name in self._undone(fault) if name not in unchanged])
+                _refuse_put_back(self._undone(fault))
             raise
 
     def _undone(self, fault: Fault) -> list[str]:

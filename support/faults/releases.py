@@ -65,9 +65,15 @@ class Released:
         return [ByPatch(self.namespace, _KIND, self.deployment, self._uid, self._back())]
 
     def inject(self, cluster: Cluster) -> None:
-        """Releases."""
+        """Releases. Only the server's answer tells a change that is none from one that is put back at once."""
         body = {"spec": {"template": self.change}}
-        cluster.patch(_KIND, self.deployment, body, self.namespace, how="strategic")
+        answer = cluster.patch(_KIND, self.deployment, body, self.namespace, how="strategic")
+        if answer["spec"]["template"] == self._original:
+            raise Refusal(
+                f"Not judged: {self.deployment} is described as before, although {self.what} was released.",
+                "Let it run its usual version, and let no webhook take changes back.",
+                ExitCode.UNSAFE_TARGET,
+            )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """The template is another one and the cluster has begun to roll it out."""

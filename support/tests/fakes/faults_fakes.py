@@ -53,6 +53,7 @@ class FakeCluster:
         self.objects: dict[tuple[str, str | None, str], Json] = {}
         self.forbidden: set[tuple[str, str]] = set()
         self.kept: dict[str, int] = {}  # pods that are not given to maintenance, and with which status
+        self.synced: set[str] = set()  # objects that are put back right after each patch, as by GitOps
         self.answer: Callable[[str, Sequence[str]], ExecResult] = lambda pod, command: ExecResult("", "", 0)
         self._version = 0
 
@@ -95,8 +96,8 @@ class FakeCluster:
         if isinstance(body, list):  # a JSON patch that replaces one part of the description
             body = {"spec": {body[0]["path"].rpartition("/")[2]: body[0]["value"]}}
         changed = {part: found.get(part, {}) | body.get(part, {}) for part in ("metadata", "spec", "status", "data")}
-        self.put(kind, found | changed, namespace)
-        return found
+        self.put(kind, found if name in self.synced else found | changed, namespace)
+        return copy.deepcopy(found | changed)
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
         self.mutations.append(f"delete {kind} {name}")

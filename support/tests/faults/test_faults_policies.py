@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -11,6 +12,7 @@ from support.clients.ways import Way
 from support.cluster.execution import ExecResult
 from support.cluster.selectors import selects
 from support.errors import Refusal
+from support.faults.base import FaultRunner
 from support.faults.intents import ByPatch
 from support.faults.policies import PartsCutOff, Severing, without
 from support.faults.processes import Place
@@ -106,6 +108,14 @@ def test_parts_are_cut_off_their_sessions_ended_and_the_policy_is_put_back() -> 
     assert len(net.fake.mutations) == mutations
     assert isinstance(remedy, ByPatch)
     assert remedy.patch == [{"op": "replace", "path": "/spec/ingress", "value": [rule]}]
+
+
+def test_a_policy_that_is_put_back_at_once_is_not_judged(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("support.faults.policies._CLOSED_S", 0.0)
+    net = Network({"from": [{"podSelector": IN_WORDS}]})
+    net.fake.synced = {"to-store"}
+    with pytest.raises(Refusal, match="Not judged: somebody else has put to-store back"):
+        FaultRunner(net.fake.as_cluster(), MagicMock(), "run").inject(cut_off())
 
 
 def test_who_is_let_in_by_no_policy_cannot_be_cut_off_by_one() -> None:

@@ -91,14 +91,10 @@ def test_nothing_is_patched_when_the_former_version_is_back_already() -> None:
     assert cluster.mutations.count("patch deployments") == before
 
 
-@pytest.mark.parametrize(
-    "fault",
-    [
-        Released("shop", "till", CHANGE, "version 2", 400),
-        InstancesStopped("shop", "deployments", "till", ["till-1"], 40),
-    ],
-    ids=lambda fault: fault.kind,
-)
+CHANGES = [release(), InstancesStopped("shop", "deployments", "till", ["till-1"], 40)]
+
+
+@pytest.mark.parametrize("fault", CHANGES, ids=lambda fault: fault.kind)
 def test_what_somebody_else_has_put_back_is_not_judged(fault: Fault) -> None:
     cluster = deployed()
     faults, before = runner(cluster), cluster.get("deployments", "till", "shop")
@@ -125,6 +121,22 @@ def test_what_is_put_back_before_it_was_seen_is_not_judged_either(monkeypatch: p
     assert read_all(cluster.as_cluster()) == []
 
 
+@pytest.mark.parametrize("fault", CHANGES, ids=lambda fault: fault.kind)
+def test_what_is_put_back_at_once_is_not_judged_either(fault: Fault) -> None:
+    cluster = deployed()
+    cluster.synced = {"till"}
+    with pytest.raises(Refusal, match="Not judged: somebody else has put till back, as GitOps does"):
+        runner(cluster).inject(fault, within=0.1)
+    assert read_all(cluster.as_cluster()) == []
+
+
+def test_a_release_that_changes_nothing_is_blamed_on_nobody_else() -> None:
+    cluster = deployed()
+    with pytest.raises(Refusal, match="till is described as before, although the same again was released"):
+        runner(cluster).inject(Released("shop", "till", TEMPLATE, "the same again", 400), within=0.1)
+    assert read_all(cluster.as_cluster()) == []
+
+
 def test_a_release_on_top_of_another_one_is_refused() -> None:
     with pytest.raises(Refusal, match="under way already"):
         runner(deployed(updatedReplicas=1)).inject(release(), within=0.1)
@@ -138,12 +150,12 @@ def test_a_paused_workload_is_not_released_to() -> None:
     assert cluster.mutations == []
 
 
-def test_a_release_that_nobody_takes_over_is_told_and_put_back() -> None:
-    cluster = deployed()
-    faults = runner(cluster)
-    fault = Released("shop", "till", TEMPLATE, "the same again", 400)
+def test_a_release_that_nobody_takes_over_is_told_and_put_back(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = deployed(observedGeneration=0)
+    monkeypatch.setattr("support.faults.releases.rolled_out", lambda _: True)  # so that it may begin
     with pytest.raises(FaultFailed, match="must be rolled out"):
-        faults.inject(fault, within=0.1)
+        runner(cluster).inject(release(), within=0.1)
+    assert template(cluster) == TEMPLATE
     assert read_all(cluster.as_cluster()) == []
 
 
