@@ -80,10 +80,10 @@ def read(files: Sequence[Path]) -> Kubeconfig:
 def _body_of(file: Path) -> Json:
     try:
         body: Any = yaml.safe_load(file.read_text(encoding="utf-8"))
-        groups = [body.get(group) or [] for group in ("contexts", "clusters", "users")]
-        if all("name" in entry for group in groups for entry in group):
+        entries = [(kind, entry) for kind in ("context", "cluster", "user") for entry in body.get(f"{kind}s") or []]
+        if all("name" in entry and isinstance(entry.get(kind) or {}, dict) for kind, entry in entries):
             return dict(body)
-        reason = "an entry has no name"
+        reason = "an entry has no name, or no settings below it"
     except (yaml.YAMLError, OSError, UnicodeDecodeError, AttributeError, TypeError) as error:
         reason = "it is empty or something else" if isinstance(error, AttributeError | TypeError) else str(error)
     raise Refusal(

@@ -163,6 +163,30 @@ def test_a_context_that_cannot_be_used_is_no_stack_trace(api: SmallApi, tmp_path
     assert 'The context "shop" is described in a way that cannot be used (File does not exist' in told.sentence
 
 
+@pytest.mark.parametrize(
+    ("content", "why"),
+    [
+        (b"a: [", "while parsing"),
+        (b"\xff", "can't decode"),
+        (b"", "it is empty or something else"),
+        (b"- a", "it is empty or something else"),
+        (b"users: [{user: {}}]", "an entry has no name"),
+        (b"users: {name: me}", "it is empty or something else"),
+        (b"users: [{name: me, user: secret}]", "no settings below it"),
+        (None, "Is a directory"),
+    ],
+)
+def test_what_is_no_kubeconfig_is_named_in_one_line(tmp_path: Path, content: bytes | None, why: str) -> None:
+    file = tmp_path
+    if content is not None:
+        (file := tmp_path / "config").write_bytes(content)
+    told = refusal(file)
+    (line,) = told.sentence.splitlines()
+    assert line.startswith(f"{file} is no kubeconfig (")
+    assert why in line
+    assert told.exit_code == ExitCode.NO_PLATFORM
+
+
 def test_the_clusters_time_is_that_of_its_last_answer(tmp_path: Path) -> None:
     with small_api() as api:
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, GOOD), None)
