@@ -34,9 +34,10 @@ default_format = "plain"
     [
         ([], "Scenario: Passes outside of a rule"),
         (["-f", "pretty", "--no-color"], "Scenario: Passes outside of a rule"),
+        (["-f", "rerun", "-o", "red.txt", "-f", "plain"], "Scenario: Passes outside of a rule"),
         (["-f", "steps.catalog", "--dry-run"], "Given the shop is open"),
     ],
-    ids=["bare", "other console", "dry run"],
+    ids=["bare", "other console", "beside a file", "dry run"],
 )
 def test_the_projects_configuration_keeps_console_and_report(
     tmp_path: Path, arguments: list[str], console: str

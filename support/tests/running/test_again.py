@@ -3,14 +3,20 @@
 from __future__ import annotations
 
 import json
+import re
+from collections import Counter
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
 from support.errors import ExitCode, Refusal
-from support.evidence import places
+from support.evidence import places, report
 from support.evidence.verdict import read_results
+from support.paths import project_dir
+from support.platforms.existing import EXISTING
 from support.running import again
+from support.running import run as command
 from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
 
 HOOKS = """
@@ -109,3 +115,35 @@ def test_the_last_run_is_looked_up(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     assert refused.value.exit_code == ExitCode.NOTHING_RUN
     (results / "1-result.json").write_text(json.dumps(told | {"status": "failed"}))
     assert again.last_run() == (results.parent, {"postgres"})
+
+
+def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_ended(
+    home: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    where, told, variables = MagicMock(), list[str](), {"LUCK": "", "SET_UP": "as before"}
+    where.platform.name = EXISTING
+    (home / "features/postgres").mkdir()  # a run is green only when it has checked a promise
+    (home / "features/a.feature").rename(home / "features/postgres/a.feature").write_text(f"@PG-101{FEATURE}")
+
+    def at_home(words: list[str], environment: dict[str, str]) -> int:
+        return behave(home, Path(environment[places.RUN_DIR_VARIABLE]), ALONE, *words, "features", **variables).code
+
+    def test(name: str, *, failed: bool) -> int:
+        monkeypatch.setenv("HOLDFAST_RUN", name)
+        return command.test([], nodes=1, jobs=1, seed=None, notify="chat", failed=failed, in_cluster=False)
+
+    monkeypatch.setattr(places, "project_dir", lambda: home)
+    monkeypatch.setattr(command, "choice", MagicMock(settle=lambda _: where, settle_profiles=lambda _: {}))
+    monkeypatch.setattr(command, "delivery", MagicMock())
+    monkeypatch.setattr(command, "behave", at_home)
+    monkeypatch.setattr(command, "post", lambda text, _: told.append(text))
+    monkeypatch.setattr(report, "build_run", lambda folder, **_: folder)  # Allure takes seconds
+    assert test("first", failed=False) == ExitCode.PROMISE_BROKEN
+    variables |= {"LUCK": "yes", "SET_UP": "mended"}
+    assert test("second", failed=True) == ExitCode.OK
+    (folder,) = (home / "reports/runs").iterdir()
+    attempts = Counter(result["name"] for result in Ran(0, "", folder).results)
+    assert attempts == {"always green": 1, "by chance": 2}
+    assert ["A ring is missing." in one for one in told] == [True, False]
+    (read,) = re.findall(r"cat (\S+) >>", (project_dir() / ".github/workflows/acceptance.yml").read_text())
+    assert (home / read).read_text() == told[-1]
