@@ -2,15 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from pathlib import Path
+from collections.abc import Callable, Iterator
+from functools import cache
 
 import pytest
 
+from support.errors import ExitCode
+from support.evidence import places
+from support.evidence.verdict import Verdict
 from support.running.conclusion import verdict_of
-from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run
+from support.settings import new_run
+from support.tests.acceptance import accounts
+from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
+
+TAGS = {"patroni": "@smoke or @PG-110", "sentinel": "@smoke or @RD-105 or @RD-107"}
+ASYNCHRONOUS = "copies are asynchronous"
+Outside = Callable[[str], tuple[Ran, Verdict]]
 
 
 @pytest.fixture(scope="module")
@@ -23,19 +32,46 @@ def delivered(run: Run) -> Iterator[None]:
         run(HOLDFAST, "down", "--with", "patroni", "sentinel")
 
 
+@pytest.fixture(scope="module")
+def outside(run: Run, tmp_path_factory: pytest.TempPathFactory) -> Outside:
+    """The run of a set-up from this machine; made once, since a red verdict takes its whole time."""
+
+    @cache
+    def judged(name: str) -> tuple[Ran, Verdict]:
+        folder = tmp_path_factory.mktemp(name)
+        ran = run(BEHAVE, "--tags", TAGS[name], env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(folder)})
+        return ran, verdict_of(folder / "results")
+
+    return judged
+
+
 @pytest.mark.parametrize(
-    ("name", "tags", "kept", "broken"),
-    [
-        ("patroni", "@smoke or @PG-110", ["PG-101"], {"PG-104": "copies are asynchronous"}),
-        ("sentinel", "@smoke or @RD-105 or @RD-107", ["RD-101", "RD-105", "RD-107"], {}),
-    ],
+    ("name", "kept", "broken"),
+    [("patroni", ["PG-101"], {"PG-104": ASYNCHRONOUS}), ("sentinel", ["RD-101", "RD-105", "RD-107"], {})],
 )
-def test_the_verdicts_are_true(
-    run: Run, tmp_path: Path, name: str, tags: str, kept: list[str], broken: dict[str, str]
-) -> None:
-    ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(tmp_path)})
-    verdict = verdict_of(tmp_path / "results")
+def test_the_verdicts_are_true(outside: Outside, name: str, kept: list[str], broken: dict[str, str]) -> None:
+    ran, verdict = outside(name)
     assert sorted(one.id for one in verdict.judged if one.state == "kept") == kept, ran.text
     assert [one.id for one in verdict.judged if one.state in ("broken", "not known")] == list(broken), ran.text
     assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
     assert ran.code == bool(broken)
+
+
+def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside) -> None:
+    def states(verdict: Verdict) -> dict[str, str]:
+        return {one.id: one.state for one in verdict.judged if one.id != "PG-110"}  # it is no quick one
+
+    before, expected = outside("patroni")
+    name, profile = new_run(), {"HOLDFAST_PROFILE": "patroni"}
+    roles = run(HOLDFAST, "rights", env=profile).text
+    accounts.grant(roles)
+    try:
+        ran = run(HOLDFAST, "test", "--in-cluster", "--tags", "@smoke", env={**profile, "HOLDFAST_RUN": name})
+    finally:
+        accounts.withdraw(roles)
+    assert "sending the suite to its pod" in ran.text
+    (results,) = (places.reports_dir() / "runs").glob(f"*-{name}/results")
+    inside = verdict_of(results)
+    assert states(inside) == states(expected), ran.text
+    assert ASYNCHRONOUS in inside.of("PG-104").results[0].message
+    assert ran.code == before.code == ExitCode.PROMISE_BROKEN

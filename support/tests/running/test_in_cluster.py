@@ -10,17 +10,20 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 from hamcrest import equal_to
 
 from support.in_cluster import agent, archives, run
 from support.in_cluster.job import Job
-from support.paths import cache_dir
+from support.paths import cache_dir, project_dir
 from support.platforms import load_generator
 from support.progress import Steps
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
+from support.tests.running.test_again import FEATURE, STEPS
+from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
 from support.waiting import eventually
 
 Pod = subprocess.Popen[bytes]
@@ -108,3 +111,65 @@ def test_after_a_lost_pod_only_own_instances_are_waited_for(
     monkeypatch.setattr(run, "eventually", lambda look, *_, **__: seen.append(look(None)))
     run_in(cluster)._await_repair()
     assert seen == [waited_for]
+
+
+# The hook is the project's own. The first pod dies in the clean-up after a red step; in the second all would be green.
+_HOOKS = f"""
+import os, runpy
+from unittest.mock import MagicMock
+after_step = runpy.run_path("{project_dir()}/environment.py")["after_step"]
+def before_all(context):
+    context.suite = MagicMock()
+def after_scenario(context, scenario):
+    if scenario.status.has_failed():
+        os._exit(1)
+"""
+
+
+class TwoPods:
+    """In the place of a Job: its pods are folders, and the first is lost once it has told what it has written."""
+
+    def __init__(self, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.home, self.enter, self.cluster = home, monkeypatch.chdir, MagicMock(context="own")
+        self.alive: list[str] = []
+
+    def await_pod(self, lost: list[str], within: float) -> str:
+        self.alive = [("first", "second")[len(lost)]]
+        (self.home / self.alive[0]).mkdir()
+        self.enter(self.home / self.alive[0])
+        return self.alive[0]
+
+    def living(self) -> list[str]:
+        return self.alive
+
+    def ask(self, pod: str, function: str, data: bytes = b"", /, **arguments: Any) -> Any:
+        if function == "facts":
+            return dict.fromkeys(["python", "platform", "server"], "")
+        if function == "begin":
+            words, luck = arguments["words"][2:], "yes" * (pod == "second")  # after `-m behave`
+            runner = PARALLEL if luck else ALONE  # a parent would outlive the death of its worker
+            ran = behave(Path(agent.PROJECT), Path(agent.RUN).absolute(), runner, *words, LUCK=luck)
+            return Path("code").write_text(str(ran.code)) if luck else None
+        if function == "news" and pod == "first":
+            self.alive = []
+        return ask(function, data, **arguments)
+
+
+def test_a_red_step_stays_red_when_its_pod_is_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    feature = f"{FEATURE}  Scenario: not begun\n    Given nothing\n"
+    files = {"environment.py": _HOOKS, "steps/a.py": STEPS, "features/a.feature": feature}
+    project = archives.packed({f"{agent.PROJECT}/{name}": text for name, text in files.items()})
+    monkeypatch.setattr(archives, "packages", lambda *_: project)
+    monkeypatch.setattr(run, "_CHECKOUT", ())
+    monkeypatch.setattr(run, "_EVERY_S", 0.0)
+    monkeypatch.setattr(run._Run, "_await_repair", lambda _: None)
+    job: Any = TwoPods(tmp_path, monkeypatch)
+    code = run._Run(job, {}, ["features"], {}, tmp_path / "results", Steps()).to_its_end()
+    results = Ran(code, "", tmp_path).results
+    assert sorted((one["name"], one["status"]) for one in results) == [
+        ("always green", "passed"),
+        ("by chance", "broken"),
+        ("not begun", "passed"),
+    ]
+    (red,) = (one["statusDetails"]["message"] for one in results if one["status"] == "broken")
+    assert red == 'The step "luck" was red; then the pod was lost that knew why.'
