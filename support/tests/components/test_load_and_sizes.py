@@ -12,11 +12,14 @@ from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
 from support.components.autoscaler import load_calibration, load_peak, samples
+from support.components.autoscaler.autoscaler import read_figures
 from support.components.autoscaler.samples import Sample
+from support.components.quota import usage
 from support.components.web import crowd
 from support.components.workloads.workloads import Workload, read_pod
 from support.errors import Refusal
@@ -27,6 +30,7 @@ from support.observers import load as loading
 from support.observers.load import Generator, LoadPlan, LoadResult, LoadRun, together
 from support.platforms import load_generator
 from support.platforms.embedded import programs
+from support.profiles import load_profile
 from support.profiles.observer import Source
 from support.progress import Steps
 from support.tests.components.test_capacity import BUSIER, GROWN, SAMPLE, attempt
@@ -347,3 +351,12 @@ def test_what_is_due_is_what_use_and_target_give_at_the_end_or_gave_when_it_grew
 def test_two_loads_of_the_same_time_are_judged_as_one() -> None:
     one, other = (LoadResult((attempt(at),), planned) for at, planned in ((0.0, 4), (1.0, 3)))
     assert together([one, other]) == LoadResult((*one.attempts, *other.attempts), 7)
+
+
+def test_the_age_of_figures_is_counted_by_the_clusters_clock() -> None:
+    system = MagicMock(profile=load_profile("jewelry-shop"))
+    system.cluster.now.return_value = datetime.fromisoformat("2001-01-01T10:00:20Z")  # far from this machine's
+    figure = {"metadata": {"name": "web-0"}, "timestamp": "2001-01-01T10:00:00Z"}
+    system.cluster.list = lambda kind, *_: [figure] if kind == "podmetrics" else []
+    assert read_figures(system).ages == {"web-0": 20}
+    assert [one.age for one in usage.read(system).figures] == [20]

@@ -8,11 +8,15 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from support import lifecycle
 from support.components import recovery
+from support.components.fault_injection import Injector
 from support.components.workloads.workloads import PartState, Workload, read_pod
+from support.faults.base import Injection
 from support.tests.components.test_shop_views import POD
 from support.tests.fakes.shop_profile import SHOP
 from support.waiting import Deadline
+from support.world import Things
 
 # As a machine tells it.
 FAILED = "Liveness probe failed: HTTP probe failed: 503"
@@ -92,6 +96,23 @@ def test_an_instance_that_was_restarted_because_its_database_was_away_is_told_as
     assert later == ["django-1 has restarted 1 times (Error, exit code 137)"], (
         "what failed before the fault is no cause"
     )
+
+
+@pytest.mark.parametrize("lasting", [[], [MagicMock()]], ids=["after the fault", "while it lasts"])
+def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], lasting: list[Injection]
+) -> None:
+    for name in ("known_causes", "logged_errors", "collect"):
+        monkeypatch.setattr(lifecycle, name, lambda *_: [])
+    restarted = replace(POD, name="django-1", uid="u1", restarts=1)
+    system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))
+    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026"} for one in (FAILED, KILLED)]
+    world = MagicMock(things=Things(), installation=system, contradiction="")
+    restarts = recovery.Restarts({"u0": ("database", "db-0", 0)}, {"db-0"})
+    world.things.put(Injector(world, MagicMock(), restarts, {}, {}, lasting))
+    lifecycle.finish(world, failed=True, abort=str)
+    why = f"django-1 has restarted 1 times (its liveness check depends on the database: {FAILED})"
+    assert capfd.readouterr().out.split() == ["Cause:", *why.split()]
 
 
 def test_restarts_of_a_sidecar_count_wherever_it_is_listed_and_those_of_a_preparation_do_not() -> None:

@@ -274,10 +274,14 @@ def test_a_character_that_cannot_be_written_is_replaced_and_ends_nothing(mixture
 
 @pytest.mark.parametrize("encoding", ["ascii", "latin-1"])
 def test_a_console_that_cannot_print_a_character_prints_its_number(tmp_path: Path, encoding: str) -> None:
-    command = [sys.executable, "-c", "from support.evidence.console import print_anything as p; p(); print('Ring 环')"]
+    (tmp_path / "steps").mkdir()
+    (tmp_path / "steps/a.py").write_text("print('Ring 环')", encoding="utf-8")
+    (tmp_path / "a.feature").write_text("Feature: Chain 链", encoding="utf-8")
+    command = [sys.executable, "-m", "behave", f"--runner={RUNNER}", "-f", "plain", "a.feature"]
     environment = {**os.environ, "PYTHONIOENCODING": encoding}
     ended = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=60)
-    assert ended.stdout == "Ring \\u73af\n", ended.stderr
+    assert "Ring \\u73af\n" in ended.stdout, ended.stderr
+    assert "Feature: Chain \\u94fe\n" in ended.stdout, ended.stderr
 
 
 def test_the_cause_of_an_error_is_in_the_trace(mixture: Run) -> None:
@@ -289,6 +293,7 @@ def test_the_cause_of_an_error_is_in_the_trace(mixture: Run) -> None:
 def test_tables_texts_and_attachments_are_where_they_were_made(mixture: Run) -> None:
     result = mixture.results["Passes inside a rule"]
     steps = {step["name"]: step for step in result["steps"]}
+    assert list(steps)[:2] == ["Given the shop is open", "Given a step with a table"], "both backgrounds come first"
     assert mixture.attachment(steps["Given a step with a table"]["attachments"][0]).split() == [
         "item,price",
         "ring,120.00",

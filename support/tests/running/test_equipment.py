@@ -11,10 +11,11 @@ import yaml
 
 from support.cleaning import CleanUps
 from support.cluster.errors import ApiError, Unreachable
-from support.equipment import source_of_pods
+from support.equipment import install_observer, source_of_pods
 from support.errors import Refusal
 from support.faults import janitor
 from support.in_cluster import job
+from support.limits import Limits
 from support.observers import install, observer
 from support.observers.install import NAMESPACE, NotInstalled
 from support.observers.strangers import Strangers, remove_left
@@ -70,6 +71,17 @@ def test_the_observer_works_where_it_can(
     api = installed(machines, pods)
     assert list(observer.Observer(api.cluster()).ensure(Source(), within)) == without
     assert api.mutating == []
+
+
+@pytest.mark.parametrize(("well", "remarks"), [(True, []), (False, [("Machines without an observer", "b")])])
+def test_the_report_names_machines_without_an_observer(
+    monkeypatch: pytest.MonkeyPatch, well: bool, remarks: list[tuple[str, str]]
+) -> None:
+    attached: list[tuple[str, ...]] = []
+    monkeypatch.setattr("support.equipment.attach_text", lambda *told: attached.append(told))
+    machines = {"a": True, "b": well}
+    install_observer(installed(machines, machines).cluster(), Source(), Limits(), "run")
+    assert attached == remarks
 
 
 def test_why_no_pod_may_be_made_is_told_in_the_clusters_words(monkeypatch: pytest.MonkeyPatch) -> None:
