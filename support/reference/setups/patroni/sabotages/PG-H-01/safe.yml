@@ -9,3 +9,6 @@ bootstrap:
     synchronous_node_count: 2
     postgresql:
       parameters: {wal_sender_timeout: 5s, wal_receiver_timeout: 5s, wal_receiver_status_interval: 1s, wal_retrieve_retry_interval: 1s}
+postgresql:
+  # pg_rewind fails at times. A member that was cut off would then stay on its own timeline for ever.
+  remove_data_directory_on_rewind_failure: true
