@@ -24,7 +24,7 @@ PAUSE = "3.10.2"  # likewise
 
 _VERSION = "k8s.io/component-base/version"
 _KUBE_FLAGS = f"-X {_VERSION}.gitVersion={KUBERNETES} -X {_VERSION}.gitMajor=1 -X {_VERSION}.gitMinor=36"
-# Packages that are compiled without inlining, which saves a tenth of a build. A cluster spends little time in them:
+# Packages that are compiled without inlining, which shortens their build. A cluster spends little time in them:
 # what reads, stores and serves its objects is not among them.
 _SELDOM_RUN = (
     *(f"k8s.io/client-go/{part}" for part in ("applyconfigurations", "informers", "kubernetes", "listers")),
