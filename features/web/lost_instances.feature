@@ -5,15 +5,18 @@ Feature: A website without one of its instances
   machine is mended, or a place is needed elsewhere. Whoever sees an error then may
   not come back.
 
+  Rule: An instance that is shut down first serves those whose requests are on their way
+
+    @WB-102 @critical @disruptive
+    Scenario: Nobody is turned away when an instance of the website is shut down
+      Given customers are looking at pages over slow lines
+      When an instance of the website is shut down
+      Then no customer was turned away
+
   Rule: The other instances serve the customers when one is lost
 
     Background:
       Given customers are looking at pages
-
-    @WB-102 @critical @disruptive
-    Scenario: Nobody is turned away when an instance of the website is shut down
-      When an instance of the website is shut down
-      Then no customer was turned away
 
     @WB-103 @critical @disruptive
     Scenario: Hardly anybody notices when an instance of the website is killed

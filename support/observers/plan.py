@@ -39,6 +39,7 @@ class HttpProbe:
     expect_fields: Mapping[str, str] = field(default_factory=dict)
     expect_words: str = ""
     within: float = 5.0  # seconds of one attempt
+    sending_s: float = 0.0  # seconds of these for which the request is on its way, as on a slow line
 
     def spec(self) -> Spec:
         """The agent's form of it."""
@@ -54,6 +55,7 @@ class HttpProbe:
             "expect_status": list(self.expect_status),
             "expect_fields": dict(self.expect_fields),
             "expect_words": self.expect_words,
+            "sending_s": self.sending_s,
         }
 
 

@@ -10,7 +10,9 @@ from support.components.workloads.rollout import Release, look_at
 from support.world import World
 
 # Nobody was there any more, or not yet, or was gone in the middle: as a connection tells it, and as entrances tell it.
-_CUT = re.compile(r"not connected|line was cut|reset|upstream|bad gateway|unavailable|^status 50[234]", re.IGNORECASE)
+_CUT = re.compile(
+    r"not connected|line was cut|reset|broken pipe|upstream|bad gateway|unavailable|^status 50[234]", re.IGNORECASE
+)
 _UNREADY = "publishNotReadyAddresses"
 
 

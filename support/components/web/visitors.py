@@ -22,6 +22,9 @@ if TYPE_CHECKING:  # the system knows its customers
 LOOKS, WRITES = "looks", "writes"
 _TITLES = {LOOKS: "looks at pages", WRITES: "writes"}
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
+# Seconds that a request takes on a slow line. At the usual pace some 25 are on their way at any moment, so that every
+# instance has one when it is asked to end; quick requests meet that moment only by luck.
+_SLOW_LINE_S = 0.5
 _HOPS = 5  # redirects from one page to the next; a browser gives up after 20, a person before
 _MOVED = (301, 302, 303, 307, 308)
 _BROWSER = {"Accept": "text/html, */*"}  # some websites answer programs otherwise than people
@@ -89,6 +92,10 @@ def _look(system: AnySystem, rate: float) -> Visitors:
     return _come(system, _looking(system, LOOKS, system.website.base, rate))
 
 
+def _look_slowly(system: AnySystem, rate: float) -> Visitors:
+    return _come(system, replace(_looking(system, LOOKS, system.website.base, rate), sending_s=_SLOW_LINE_S))
+
+
 def _write(system: AnySystem, rate: float) -> Visitors:
     """Raises Unknown when the profile does not say how, or what is written cannot be found again."""
     template = system.profile.site.write
@@ -110,6 +117,7 @@ def _come(system: AnySystem, probe: ProbeSpec, kept: Written | None = None) -> V
 # a second, in which several must come; whoever only adds to a rush is no rush.
 DOING: Mapping[str, tuple[Callable[[AnySystem, float], Visitors], float]] = {
     "looking at pages": (_look, 50.0),
+    "looking at pages over slow lines": (_look_slowly, 50.0),
     "looking at pages as usual": (_look, 10.0),
     "writing": (_write, 10.0),
 }

@@ -76,13 +76,15 @@ class HttpProbe(_Base):
         self._statuses: list[int] = list(spec.get("expect_status", [200]))
         self._fields: dict[str, str] = dict(spec.get("expect_fields", {}))
         self._words = str(spec.get("expect_words", ""))
+        self._sending_s = float(spec.get("sending_s", 0.0))
         if self._body is not None:
             self._headers |= {"content-type": "application/json"}
 
     async def attempt(self, seq: int) -> Result:
         url = self._urls[seq % len(self._urls)]
         asked = f"{self.name}-{seq:08d}"
-        reply = await exchange(url, self._method, self._headers | {"x-request-id": asked}, self._body, self.within)
+        headers = self._headers | {"x-request-id": asked}
+        reply = await exchange(url, self._method, headers, self._body, self.within, sending_s=self._sending_s)
         instance = reply.headers.get("x-served-by", "")
         if reply.status not in self._statuses:
             return Result("fail", reply.error or _short(reply, asked), reply.status, instance=instance)

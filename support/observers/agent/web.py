@@ -37,9 +37,19 @@ class BadHttp(Exception):
 
 
 async def exchange(
-    url: str, method: str, headers: Mapping[str, str], body: bytes | None, within: float, connect_within: float = 2.0
+    url: str,
+    method: str,
+    headers: Mapping[str, str],
+    body: bytes | None,
+    within: float,
+    connect_within: float = 2.0,
+    *,
+    sending_s: float = 0.0,
 ) -> Reply:
-    """One request and its answer, `within` seconds in all; never raises for what the network or the other side does."""
+    """One request and its answer, `within` seconds in all; never raises for what the network or the other side does.
+
+    The last byte of the request follows the others after `sending_s` seconds, as on a slow line.
+    """
     loop = asyncio.get_running_loop()
     end = loop.time() + within
     parts = urlsplit(url)
@@ -56,7 +66,12 @@ async def exchange(
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
     try:
         async with asyncio.timeout_at(end):
-            writer.write(_head(method, path, parts.netloc, headers, body) + (body or b""))
+            request = _head(method, path, parts.netloc, headers, body) + (body or b"")
+            if sending_s:
+                writer.write(request[:-1])
+                await asyncio.sleep(sending_s)
+                request = request[-1:]
+            writer.write(request)
             await writer.drain()
             return await _reply(reader, method)
     except (OSError, TimeoutError, EOFError, BadHttp, ValueError, asyncio.LimitOverrunError) as error:

@@ -65,6 +65,19 @@ def test_a_page_must_have_its_words(words: str, outcome: str) -> None:
     assert attempted(make, http(200, "A ring of gold")).outcome == outcome
 
 
+@pytest.mark.parametrize(("waits", "outcome"), [(True, "ok"), (False, "fail")])
+def test_a_request_on_a_slow_line_is_lost_to_who_does_not_wait_for_its_end(outcome: str, *, waits: bool) -> None:
+    async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        if (await reader.read(4096)).endswith(b"\r\n\r\n") or (waits and await reader.read(1)):
+            writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+        writer.close()
+
+    def make(port: int) -> Probe:
+        return probe_from(HttpProbe("looks", 20, [f"http://127.0.0.1:{port}/"], sending_s=0.1).spec())
+
+    assert attempted(make, talk).outcome == outcome
+
+
 def test_equal_refusals_of_different_requests_read_alike() -> None:
     refusal = http(503, {"error": "busy", "request_id": "r7-sale-000003"})
     assert attempted(sale, refusal).error == '{"error": "busy", "request_id": "..."}'
