@@ -11,8 +11,6 @@ import yaml
 from support.platforms.embedded import programs
 from support.platforms.embedded.layout import Folders
 
-CONTOUR_MODULE = "github.com/projectcontour/contour"
-
 # Seconds between two looks whether Contour and Envoy are ready (stock: 10 and 4, the first after 15): after a power cut
 # everybody waits for them.
 # A line for each answer is written by the shop's front already; the entrance tells of what it could not serve (5xx).
@@ -24,7 +22,7 @@ _CLASSES = ("contour", "public")
 
 def stock(folders: Folders) -> Path:
     """The folder of manifests that comes with Contour."""
-    return programs.manifests_of(programs.CONTOUR, CONTOUR_MODULE, "examples/contour", folders)
+    return programs.manifests_of(programs.CONTOUR, programs.CONTOUR_MODULE, "examples/contour", folders)
 
 
 def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, Any]]:

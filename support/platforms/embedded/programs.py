@@ -34,6 +34,16 @@ _SELDOM_RUN = (
 
 
 @dataclass(frozen=True)
+class Patch:
+    """A text that is replaced in one file of a Go module before it is compiled."""
+
+    module: str
+    file: str
+    old: str
+    new: str
+
+
+@dataclass(frozen=True)
 class Program:
     """A program to build: package, seconds it usually takes on two cores, extra flags, folder below programs/."""
 
@@ -42,6 +52,7 @@ class Program:
     usually_s: float
     link_flags: str = ""
     module: str = ""  # with one set of versions, so that what its programs share is compiled once; empty: the name
+    patch: Patch | None = None
 
     @property
     def source(self) -> Path:
@@ -52,8 +63,15 @@ class Program:
 KUBE = Program("kube", "./kube", 400, link_flags=_KUBE_FLAGS, module="kubernetes")
 COREDNS = Program("coredns", "./coredns", 10, module="kubernetes")
 LOCAL_PATH = Program("localpath", "github.com/rancher/local-path-provisioner", 5, module="kubernetes")
-# It cannot be compiled with the libraries of this Kubernetes; of all others it has the same versions.
-CONTOUR = Program("contour", "github.com/projectcontour/contour/cmd/contour", 105)
+CONTOUR_MODULE = "github.com/projectcontour/contour"
+# This one import keeps Contour from the libraries of this Kubernetes; older ones of its own take a minute to compile.
+_TRACKER = Patch(
+    CONTOUR_MODULE,
+    "internal/contour/handler.go",
+    "k8s.io/client-go/tools/cache/synctrack",
+    "holdfast/kubernetes/synctrack",
+)
+CONTOUR = Program("contour", f"{CONTOUR_MODULE}/cmd/contour", 30, module="kubernetes", patch=_TRACKER)
 ALL = (KUBE, COREDNS, LOCAL_PATH, CONTOUR)
 # No part of a cluster: built when somebody first needs an image with them, so they are not among ALL.
 VEGETA = Program("vegeta", ".", 25)
@@ -119,6 +137,11 @@ def build(program: Program, folders: Folders, steps: Steps, architecture: str = 
     flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in _SELDOM_RUN]
 
     def compile_to(unfinished: Path) -> None:
+        if patch := program.patch:  # in our own copy of the modules, which goes after the build
+            file = _module_folder(program, patch.module, folders) / patch.file
+            patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no half of it
+            patched.write_text(file.read_text().replace(patch.old, patch.new))
+            patched.replace(file)
         command = [go, "build", *flags, "-o", str(unfinished), program.package]
         run(command, cwd=program.source, env=_go_env(folders, architecture))
 
@@ -153,15 +176,18 @@ def _forget(folders: Folders) -> None:
         remove(folders.cache / name)
 
 
+def _module_folder(program: Program, module: str, folders: Folders) -> Path:
+    go, env = str(go_root() / "bin" / "go"), _go_env(folders)
+    run([go, "mod", "download", module], cwd=program.source, env=env)
+    return Path(run([go, "list", "-m", "-f", "{{.Dir}}", module], cwd=program.source, env=env).stdout.strip())
+
+
 def manifests_of(program: Program, module: str, path: str, folders: Folders) -> Path:
     """The file or folder of manifests that comes with the module of a program, kept beside the built program."""
     source = program.source
 
     def copy(unfinished: Path) -> None:
-        go, env = str(go_root() / "bin" / "go"), _go_env(folders)
-        run([go, "mod", "download", module], cwd=source, env=env)
-        folder = run([go, "list", "-m", "-f", "{{.Dir}}", module], cwd=source, env=env).stdout.strip()
-        found = Path(folder) / path
+        found = _module_folder(program, module, folders) / path
         shutil.copytree(found, unfinished) if found.is_dir() else shutil.copy(found, unfinished)
 
     kept = build_once(folders.cache / "programs" / f"{program.name}-manifests-{digest([source / 'go.mod'])}", copy)

@@ -13,6 +13,8 @@ from support.platforms.embedded import programs
 from support.platforms.embedded.layout import Folders
 from support.progress import Steps
 
+HANDLER = "module/internal/contour/handler.go"
+
 
 @pytest.fixture
 def folders(tmp_path: Path) -> Folders:
@@ -24,6 +26,8 @@ def go(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, folders: Folders) -> lis
     """Stands in for Go: notes its commands, fills its caches and writes what was asked for."""
     asked: list[str] = []
     (tmp_path / "module/examples").mkdir(parents=True)
+    (tmp_path / HANDLER).parent.mkdir(parents=True)
+    (tmp_path / HANDLER).write_text('import "k8s.io/client-go/tools/cache/synctrack"')
 
     def run(words: list[object], **_: object) -> CompletedProcess[str]:
         asked.append(" ".join(map(str, words[1:])))
@@ -55,6 +59,14 @@ def test_programs_share_what_is_compiled_and_only_they_stay(go: list[str], folde
     assert left(folders) == {"programs"}
     programs.build(programs.JAEGER, folders, Steps())
     assert left(folders) == {"programs"}
+
+
+@pytest.mark.usefixtures("go")
+def test_all_programs_of_a_cluster_have_one_set_of_versions(folders: Folders, tmp_path: Path) -> None:
+    (source,) = {program.source for program in programs.ALL}
+    build(folders)
+    assert (tmp_path / HANDLER).read_text() == 'import "holdfast/kubernetes/synctrack"'
+    assert (source / "synctrack").is_dir()
 
 
 def test_no_compiler_is_needed_for_what_is_built(
