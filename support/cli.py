@@ -26,6 +26,7 @@ DESCRIPTION = (
 )
 
 _NOTIFY = "HOLDFAST_NOTIFY"
+_FIRST_SYSTEM = "jewelry-shop"  # for whoever names nothing
 
 # How an option names small set-ups.
 _SETUPS: dict[str, Any] = {"dest": "setups", "nargs": "+", "default": [], "metavar": "NAME"}
@@ -40,7 +41,8 @@ def _setups(options: argparse.Namespace) -> list[System]:
 def _up(options: argparse.Namespace) -> int:
     from support.platforms import choice, delivery, systems
 
-    wanted = [*systems.named(options.system), *_setups(options)]
+    asked = options.system or ("" if options.setups else _FIRST_SYSTEM)
+    wanted = [*(systems.named(asked) if asked else ()), *_setups(options)]
     platform, steps = choice.own_platform(), Steps()
     if elsewhere := choice.elsewhere(platform):
         steps.say(elsewhere)
@@ -248,10 +250,8 @@ def _parser() -> argparse.ArgumentParser:
         return sub
 
     up = command("up", "bring up a cluster and a reference system on it; repairs one that lost power", _up)
-    up.add_argument(
-        "--system", default="jewelry-shop", help="reference system to deliver, or `all` (default: %(default)s)"
-    )
-    up.add_argument("--with", **_SETUPS, help="small set-ups to deliver beside it, such as `patroni`; others sleep")
+    up.add_argument("--system", help=f"reference system to deliver, or `all` (without --with: {_FIRST_SYSTEM})")
+    up.add_argument("--with", **_SETUPS, help="small set-ups to deliver, such as `patroni`; others sleep")
     up.add_argument(
         "--nodes", type=int, choices=(1, 3), default=3, help="machines of the cluster (default: %(default)s)"
     )

@@ -132,6 +132,21 @@ def test_an_unknown_setup_is_refused_with_those_that_there_are(capsys: pytest.Ca
     assert "patroni" in told
 
 
+@pytest.mark.parametrize(
+    ("words", "names"),
+    [("", "jewelry-shop"), ("--with patroni", "patroni"), ("--system hello-dd --with patroni", "hello-dd patroni")],
+)
+def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    built: list[System] = []
+    monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
+    monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
+    monkeypatch.setattr(delivery, "archives", lambda wanted, *_: built.extend(wanted))
+    monkeypatch.setattr(delivery, "deliver_all", lambda *_: None)
+    monkeypatch.setattr(EmbeddedPlatform, "up", lambda _, __, archives: archives())
+    assert cli.main(["up", *words.split()]) == ExitCode.OK
+    assert [one.name for one in built] == names.split()
+
+
 def test_a_setup_is_removed_without_its_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     removed: list[System] = []
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
