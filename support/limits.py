@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, fields
 
+from support.settings import settings_from
+
 
 @dataclass(frozen=True, slots=True)
 class Limits:
@@ -36,3 +38,8 @@ class Limits:
     def lines(self) -> list[str]:
         """One line per limit, for the start of a run and the report's environment page."""
         return [f"{field.name} {getattr(self, field.name):g} s" for field in fields(self)]
+
+
+def patiently(seconds: float) -> float:
+    """A technical limit of making a platform, where there is no run with its table. Refusal when the factor is none."""
+    return seconds * settings_from().patience

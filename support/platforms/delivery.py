@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any
 import yaml
 
 from support.errors import ExitCode, Refusal
+from support.limits import patiently
 from support.platforms import kubectl, manifests, secret_values
 from support.platforms.base import ImageArchive, Platform
 from support.platforms.commands import CommandFailed
@@ -328,17 +329,18 @@ class _Delivery:
         others = ",".join(
             ["status.phase!=Succeeded", "status.phase!=Failed", *(f"metadata.name!={one}" for one in made)]
         )
-        flags = [f"--field-selector={others}", f"--timeout={READY_WITHIN_S:.0f}s"]
+        flags = [f"--field-selector={others}", f"--timeout={patiently(READY_WITHIN_S):.0f}s"]
         self._in_namespace("wait", "--for=delete", "pods", "--all", *flags)
         if made:
             self._in_namespace("delete", "pods", "--ignore-not-found", *made)
 
     def wait(self) -> None:
-        deadline = time.monotonic() + READY_WITHIN_S
+        within = patiently(READY_WITHIN_S)
+        deadline = time.monotonic() + within
         while missing := self.not_ready():
             if time.monotonic() > deadline:
                 raise Refusal(
-                    f"{self.system.name} was not ready within {READY_WITHIN_S:.0f} s: {', '.join(missing[:6])}.",
+                    f"{self.system.name} was not ready within {within:.0f} s: {', '.join(missing[:6])}.",
                     f"Look at `holdfast kubectl -n {self.system.namespace} get pods,events`.",
                     ExitCode.PLATFORM_FAILED,
                 )

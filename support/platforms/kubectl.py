@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from support.errors import ExitCode, Refusal
+from support.limits import patiently
 from support.platforms.base import Platform
 from support.platforms.commands import CommandFailed
 
@@ -41,10 +42,18 @@ def run(platform: Platform, arguments: Sequence[str], *, stdin: str | None = Non
     path = program(platform)
     try:
         done = subprocess.run(
-            command, executable=path, input=stdin, capture_output=True, text=True, timeout=within, check=False
+            command,
+            executable=path,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            timeout=patiently(within),
+            check=False,
         )
     except subprocess.TimeoutExpired as late:
-        raise CommandFailed(command, 124, f"no answer within {within:.0f} s") from late  # 124: as timeout(1) says it
+        raise CommandFailed(
+            command, 124, f"no answer within {late.timeout:.0f} s"
+        ) from late  # 124: as timeout(1) says it
     if done.returncode != 0:
         raise CommandFailed(command, done.returncode, done.stderr or done.stdout)
     return done.stdout

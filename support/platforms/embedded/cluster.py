@@ -13,6 +13,7 @@ from dataclasses import dataclass
 import yaml
 
 from support.errors import ExitCode, Refusal
+from support.limits import patiently
 from support.platforms.base import ImageArchive
 from support.platforms.commands import CommandFailed
 from support.platforms.embedded import addons, kubeadm, readiness, seed
@@ -46,7 +47,7 @@ class Cluster:
             input=stdin,
             capture_output=True,
             text=True,
-            timeout=within,
+            timeout=patiently(within),
             check=False,
         )
         if check and done.returncode != 0:
@@ -54,7 +55,7 @@ class Cluster:
         return done.stdout
 
     def _in(self, node: Node, *command: str, within: float | None = SOON) -> str:
-        return self.machines.podman.exec(node.name, command, within=within)
+        return self.machines.podman.exec(node.name, command, within=within and patiently(within))
 
     def _write(self, node: Node, name: str, text: str) -> None:
         """Write a file below the node's /etc/kubernetes, which is a folder of ours."""
@@ -98,7 +99,7 @@ class Cluster:
                 return
 
     def _wait_for_containerd(self, node: Node) -> None:
-        deadline = time.monotonic() + SOON
+        deadline = time.monotonic() + patiently(SOON)
         while self.machines.podman("exec", node.name, "ctr", "version", check=False) == "":
             if time.monotonic() > deadline:
                 raise Refusal(
@@ -179,14 +180,17 @@ class Cluster:
         """Whether the API server says that it is ready; `within` in seconds."""
         try:
             return (
-                self.kubectl("get", "--raw", "/readyz", f"--request-timeout={within:.0f}s", within=within + 2).strip()
+                self.kubectl(
+                    "get", "--raw", "/readyz", f"--request-timeout={patiently(within):.1f}s", within=within + 2
+                ).strip()
                 == "ok"
             )
         except (CommandFailed, subprocess.TimeoutExpired):
             return False
 
-    def wait_for_answer(self, within: float = SOON) -> None:
-        """Wait until the API server answers; refuses after `within` seconds."""
+    def wait_for_answer(self) -> None:
+        """Wait until the API server answers; refuses when it does not in time."""
+        within = patiently(SOON)
         deadline = time.monotonic() + within
         while not self.answers():
             if time.monotonic() > deadline:
@@ -197,12 +201,13 @@ class Cluster:
                 )
             SYSTEM_CLOCK.sleep(0.2)  # seconds between two looks
 
-    def wait_until_ready(self, since: float = 0.0, within: float = 3 * SOON) -> None:
+    def wait_until_ready(self, since: float = 0.0) -> None:
         """Wait until all machines and add-ons are ready; refuses naming what is not.
 
         `since` (seconds of the wall clock) is when the machines were started: what the API remembers from before a
         power cut does not count.
         """
+        within = patiently(3 * SOON)
         deadline = time.monotonic() + within
         missing = ["the API server"]
         while time.monotonic() < deadline:
@@ -219,7 +224,7 @@ class Cluster:
         """Machines and add-ons that are not ready, by name."""
         try:
             listed = self.kubectl(
-                "get", "nodes,pods,deployments,daemonsets", "-A", "-o", "json", "--request-timeout=5s"
+                "get", "nodes,pods,deployments,daemonsets", "-A", "-o", "json", f"--request-timeout={patiently(5):.1f}s"
             )
         except (CommandFailed, subprocess.TimeoutExpired):
             return ["the API server"]
