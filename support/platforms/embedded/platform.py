@@ -85,7 +85,7 @@ class EmbeddedPlatform:
                 self.cluster().load(archives())
                 self.steps.say(f" ok the cluster runs ({nodes} machine{'s' if nodes > 1 else ''})")
                 return
-            self._build(archives, lambda: images.node_root(self.folders, self.steps))
+            self._build(lambda: self._prepare(archives))
             self._clear_if_outdated(nodes)
             self._bring_up(nodes, archives())
 
@@ -109,7 +109,13 @@ class EmbeddedPlatform:
         cluster = Cluster(machines)
         return cluster.answers() and not cluster.not_ready()
 
-    def _build(self, *meanwhile: Callable[[], object]) -> None:
+    def _prepare(self, archives: Archives) -> None:
+        """What the machines need beside the programs; while those are compiled there is time to unpack it, too."""
+        built, root = archives(), images.node_root(self.folders, self.steps)
+        if not programs.are_built(self.folders):
+            seed.seed(built, root, self.folders)
+
+    def _build(self, meanwhile: Callable[[], object] = tuple) -> None:
         """Everything that takes long and can be done without a cluster.
 
         Images keep one processor busy, and so does Go while it downloads and links: they are built at the same time.
@@ -122,9 +128,8 @@ class EmbeddedPlatform:
                 "first `up` on this machine: building Kubernetes and its add-ons takes about 10 minutes on two cores"
             )
         with ThreadPoolExecutor(max_workers=1) as beside:
-            others = beside.submit(lambda: [build() for build in meanwhile])
-            for program in programs.ALL:
-                programs.build(program, self.folders, self.steps)
+            others = beside.submit(meanwhile)
+            programs.build_all(self.folders, self.steps)
             others.result()
             manifests = beside.submit(entrance.stock, self.folders)  # Go's caches go with that, which takes a while
             self._platform_archive()

@@ -6,10 +6,13 @@ import os
 import shutil
 import sysconfig
 import threading
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 from support.errors import ExitCode, Refusal
+from support.locks import alone
 from support.platforms import toolchain
 from support.platforms.commands import CommandFailed, run
 from support.platforms.embedded.cache import DIGITS, build_once, digest, keep_newest, remove
@@ -131,38 +134,71 @@ def build(program: Program, folders: Folders, steps: Steps, architecture: str = 
     target = built.with_name(f"{built.name}-{architecture}") if architecture else built
     if target.exists():
         return target
-    go = str(go_root() / "bin" / "go")
-    # Nobody debugs these programs: without what a debugger needs they are compiled in a sixth less time.
-    flags = ["-trimpath", "-tags=providerless", "-gcflags=all=-dwarf=false", f"-ldflags=-s -w {program.link_flags}"]
-    flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in _SELDOM_RUN]
+    with _compiling(program.name, program.usually_s, steps):
+        build_once(target, lambda unfinished: _compile([program], unfinished, folders, architecture))
+        _keep(program, target)
+        # Those of a cluster share what is compiled, and manifests are still to be taken from their modules.
+        if program not in ALL and (are_built(folders) or not path_of(KUBE, folders).exists()):
+            _forget(folders)
+    return target
 
-    def compile_to(unfinished: Path) -> None:
+
+def build_all(folders: Folders, steps: Steps) -> None:
+    """Build what a cluster lacks of its programs in one go: one is linked while others compile. Refuses as `build`."""
+    missing = [program for program in ALL if not path_of(program, folders).exists()]
+    if not missing:
+        return
+    made = folders.cache / "programs" / ".all"
+    made.mkdir(parents=True, exist_ok=True)
+    names, usually_s = ", ".join(one.name for one in missing), sum(one.usually_s for one in missing)
+    with _compiling(names, usually_s, steps), alone(made / ".lock"):
+        _compile(missing, made, folders)
+        for program in missing:  # Go names each after its package
+            _keep(program, (made / Path(program.package).name).rename(path_of(program, folders)))
+
+
+@contextmanager
+def _compiling(names: str, usually_s: float, steps: Steps) -> Iterator[None]:
+    with _ONE_BUILD:
+        if not go_root().exists():
+            toolchain.fetch(steps)
+        with steps.step(f"building {names} from Go modules", usually_s=usually_s):
+            try:
+                yield
+            except CommandFailed as failed:
+                raise Refusal(
+                    f"{names} could not be built: {failed}.",
+                    "Look whether the Go module proxy answers and the disk has space, then run the same command "
+                    "again: what was built stays.",
+                    ExitCode.BUILD_FAILED,
+                ) from failed
+
+
+def _compile(wanted: Sequence[Program], target: Path, folders: Folders, architecture: str = "") -> None:
+    """Programs of one source: into a folder, or a single one into a file."""
+    for program in wanted:
         if patch := program.patch:  # in our own copy of the modules, which goes after the build
             file = _module_folder(program, patch.module, folders) / patch.file
             patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no half of it
             patched.write_text(file.read_text().replace(patch.old, patch.new))
             patched.replace(file)
-        command = [go, "build", *flags, "-o", str(unfinished), program.package]
-        run(command, cwd=program.source, env=_go_env(folders, architecture))
+    # Nobody debugs these programs: without what a debugger needs they are compiled in a sixth less time.
+    flags = ["-trimpath", "-tags=providerless", "-gcflags=all=-dwarf=false"]
+    flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in _SELDOM_RUN]
+    flags += [" ".join(["-ldflags=-s -w", *(program.link_flags for program in wanted)])]
+    command: list[str | Path] = [
+        go_root() / "bin" / "go",
+        "build",
+        *flags,
+        "-o",
+        target,
+        *(program.package for program in wanted),
+    ]
+    run(command, cwd=wanted[0].source, env=_go_env(folders, architecture))
 
-    with _ONE_BUILD:
-        if not go_root().exists():
-            toolchain.fetch(steps)
-        with steps.step(f"building {program.name} from its Go modules", usually_s=program.usually_s):
-            try:
-                build_once(target, compile_to)
-            except CommandFailed as failed:
-                raise Refusal(
-                    f"{program.name} could not be built: {failed}.",
-                    "Look whether the Go module proxy answers and the disk has space, then run the same command "
-                    "again: what was built stays.",
-                    ExitCode.BUILD_FAILED,
-                ) from failed
-        keep_newest(target, f"{program.name}-{'[0-9a-f]' * DIGITS}*")
-        # Those of a cluster share what is compiled, and manifests are still to be taken from their modules.
-        if program not in ALL and (are_built(folders) or not path_of(KUBE, folders).exists()):
-            _forget(folders)
-    return target
+
+def _keep(program: Program, built: Path) -> None:
+    keep_newest(built, f"{program.name}-{'[0-9a-f]' * DIGITS}*")
 
 
 def are_built(folders: Folders) -> bool:

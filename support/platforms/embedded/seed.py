@@ -37,15 +37,23 @@ def outdated_by(archive: ImageArchive, store: Path) -> list[Path]:
 
 
 def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders) -> Path:
-    """A containerd store that holds the images of the archives, filled once per set of archives."""
-    target = folders.cache / "seeds" / digest([str(root), *(archive.path.name for archive in archives)])
+    """A containerd store that holds the images of the archives, filled once per set of archives.
+
+    Where there is one with all but the first archive, it begins as a copy of that.
+    """
+    target, others = (
+        folders.cache / "seeds" / digest([str(root), *(archive.path.name for archive in some)])
+        for some in (archives, archives[1:])
+    )
 
     def fill(unfinished: Path) -> None:
         unfinished.mkdir(parents=True)
+        if others.exists():
+            plant(others, unfinished)
         podman = Podman(root=folders.cache / "seeding", run_root=RUN_DIR / "seeding")
         mounts = ["--volume", f"{unfinished}:/var/lib/containerd", "--volume", f"{folders.archives}:/opt/archives:ro"]
         flags = ["--rm", "--privileged", "--network", "none", "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec"]  # noqa: S108
-        names = [archive.path.name for archive in archives]
+        names = [archive.path.name for archive in archives if not (unfinished / mark(archive)).exists()]
         podman("run", *flags, *mounts, "--rootfs", f"{root}:O", "bash", "-c", IMPORT, "seed", *names, within=None)
         for archive in archives:
             (unfinished / mark(archive)).touch()

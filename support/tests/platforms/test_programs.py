@@ -34,7 +34,9 @@ def go(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, folders: Folders) -> lis
         for name in ("go-build", "go-mod"):
             (folders.cache / name).mkdir(parents=True, exist_ok=True)
         if "build" in words:
-            Path(str(words[words.index("-o") + 1])).touch()
+            target, *packages = (Path(str(word)) for word in words[words.index("-o") + 1 :])
+            for file in [target / package.name for package in packages] if target.is_dir() else [target]:
+                file.touch()
         return CompletedProcess([], 0, f"{tmp_path / 'module'}\n", "")
 
     monkeypatch.setattr(programs, "run", run)
@@ -44,6 +46,7 @@ def go(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, folders: Folders) -> lis
 
 def build(folders: Folders) -> list[Path]:
     """All that a cluster needs, as `up` does it."""
+    programs.build_all(folders, Steps())
     built = [programs.build(program, folders, Steps()) for program in programs.ALL]
     return [*built, programs.manifests_of(programs.CONTOUR, "contour", "examples", folders)]
 
@@ -61,11 +64,11 @@ def test_programs_share_what_is_compiled_and_only_they_stay(go: list[str], folde
     assert left(folders) == {"programs"}
 
 
-@pytest.mark.usefixtures("go")
-def test_all_programs_of_a_cluster_have_one_set_of_versions(folders: Folders, tmp_path: Path) -> None:
+def test_all_programs_of_a_cluster_have_one_set_of_versions(go: list[str], folders: Folders, tmp_path: Path) -> None:
     (source,) = {program.source for program in programs.ALL}
     build(folders)
     assert (tmp_path / HANDLER).read_text() == 'import "holdfast/kubernetes/synctrack"'
+    assert sum(words.startswith("build") for words in go) == 1
     assert (source / "synctrack").is_dir()
 
 
