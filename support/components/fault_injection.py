@@ -17,8 +17,9 @@ from support.components.recovery import (
     read_strength,
     sizes,
 )
+from support.components.redis.cluster import Redis, can_never_agree
 from support.components.workloads.workloads import Pod, all_pods
-from support.errors import Refusal
+from support.errors import ExitCode, Refusal
 from support.expect import expect
 from support.faults import history
 from support.faults.base import Fault, FaultRunner, Injection, Marker
@@ -26,7 +27,7 @@ from support.faults.calls import CallsDisturbed
 from support.faults.machines import ClusterPowerOff, MachineFault
 from support.matchers import ComplaintMatcher, without_complaints
 from support.platforms.base import NodeFaults
-from support.waiting import Deadline, Unknown
+from support.waiting import Broken, Deadline, Unknown
 from support.world import World
 
 # Seconds for which the shop must be whole before the next scenario: one good look may fall between two bad ones.
@@ -126,7 +127,7 @@ def _calm_after(fault: Fault) -> float:
 def injector(world: World) -> Injector:
     """The scenario's own, made before the first fault, when all is at rest; it remembers restarts, sizes, settings.
 
-    Raises Refusal where nothing may be broken now, and Broken when something is not at rest.
+    Raises Refusal where nothing may be broken now, and Broken when by its settings it never may.
     """
     try:
         return world.things.get(Injector)
@@ -181,18 +182,28 @@ def _demand_running(world: World) -> None:
 
     running: ComplaintMatcher[list[str]] = without_complaints("every instance running before anything is broken", list)
     reason = "An instance does not keep running, and nothing was broken on purpose"
-    world.eventually(troubled, running, FULL_STRENGTH_S, reason)
+    try:
+        world.eventually(troubled, running, FULL_STRENGTH_S, reason)
+    except Broken as broken:
+        raise _not_now(reason, troubled(Deadline(world.suite.limits.at_rest))) from broken
 
 
 def _demand_rest(world: World) -> None:
-    """What has broken by itself is the system's doing, so the scenario fails with that cause.
-
-    A refusal would say that the place is unsafe and leave open whether the promise holds.
-    """
+    """What was wrong before a fault says nothing of the promise, unless the system is set up to be like that."""
     at_rest: ComplaintMatcher[list[str]] = without_complaints("at rest before anything is broken", list)
     for one in world.components:
         reason = f'"{one.name}" is not at rest, and nothing was broken on purpose'
-        world.eventually(one.unrest, at_rest, world.suite.limits.at_rest, reason)
+        try:
+            world.eventually(one.unrest, at_rest, world.suite.limits.at_rest, reason)
+        except Broken as broken:
+            if isinstance(one, Redis) and can_never_agree(one.view().watchers):
+                raise
+            raise _not_now(reason, one.unrest(Deadline(world.suite.limits.at_rest))) from broken
+
+
+def _not_now(reason: str, seen: Sequence[str]) -> Refusal:
+    told = "; ".join(seen) or "it comes and goes"
+    return Refusal(f"{reason}: {told}.", "Mend that, then run it again.", ExitCode.UNSAFE_TARGET)
 
 
 def restarted_in_vain(world: World) -> list[str]:

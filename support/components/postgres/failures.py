@@ -10,7 +10,7 @@ from support.components.cold_start import not_persistent
 from support.components.fault_injection import FULL_STRENGTH_S, injector, node_faults, shaken_by_loss_of
 from support.components.incident import let_happen
 from support.components.installation import Installation
-from support.components.leaders import refuse_loss
+from support.components.leaders import demand_one_leader, refuse_loss
 from support.components.postgres.failover import Failover, SecondFailure
 from support.components.postgres.rejoin import Divergence, await_rejoin
 from support.components.workloads.workloads import Pod, Workload
@@ -254,6 +254,8 @@ def hand_over(world: World, avoided: set[str]) -> None:
     Raises Unknown when nobody there may take over.
     """
     database = world.installation.database
+    if not injector(world).struck:  # as before a failover
+        demand_one_leader(world, database)
     leader, synchronous = database.leading_pod(), database.sync_follower()
     others = [pod for pod in database.followers() if pod.node not in avoided]
     candidates = [pod for pod in others if pod.name in synchronous.split(",") or not synchronous]  # else: anybody

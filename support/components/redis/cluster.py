@@ -328,6 +328,11 @@ def blind_watchers(watchers: Sequence[Watcher]) -> list[str]:
     return ["watchers know 0 followers" + (": announced host names are not resolved" if unresolved else "")]
 
 
+def can_never_agree(watchers: Sequence[Watcher]) -> bool:
+    """Whether their own settings keep the watchers from ever replacing a master, however long one waits."""
+    return any(one.quorum > len(watchers) or (_is_blind(one) and one.resolves_names == "no") for one in watchers)
+
+
 def _is_blind(watcher: Watcher) -> bool:
     return not watcher.error and watcher.followers == 0
 

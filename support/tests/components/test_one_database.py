@@ -13,6 +13,7 @@ from support.components.fault_injection import injector
 from support.components.installation import Installation
 from support.components.postgres.cluster import Postgres
 from support.components.redis.cluster import Redis
+from support.errors import Refusal
 from support.faults.base import FaultRunner
 from support.faults.guards import Guards
 from support.limits import Limits
@@ -21,7 +22,7 @@ from support.profiles.live import completed
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.running.test_settings import ORDERS, written
-from support.waiting import Broken, Deadline, Unknown
+from support.waiting import Deadline, Unknown
 from support.world import World
 
 SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
@@ -126,7 +127,7 @@ def test_a_follower_that_does_not_stream_forbids_a_fault_and_is_named(world: Wor
     world.installation.observer.apart = NAMES[2]  # type: ignore[attr-defined]
     wrong = "orders-db-2 does not stream from orders-db-0"
     assert [text for one in world.components for text in one.problems(Deadline(1))] == [wrong]
-    with pytest.raises(Broken, match=f'(?s)"orders" is not at rest.*{wrong}'):
+    with pytest.raises(Refusal, match=f'"orders" is not at rest.*{wrong}'):
         injector(world)
 
 

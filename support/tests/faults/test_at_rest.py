@@ -7,13 +7,15 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from threading import Timer
 from typing import Any, cast
+from unittest.mock import MagicMock
 
 import pytest
 
 from support.components import fault_injection, leaders
 from support.components.postgres.failover import Failover
+from support.components.redis.cluster import Redis
 from support.components.workloads.workloads import Parts
-from support.errors import Refusal
+from support.errors import ExitCode, Refusal
 from support.faults import history
 from support.faults.base import FaultRunner
 from support.faults.guards import Guards
@@ -59,15 +61,28 @@ def _nothing_to_remember(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(fault_injection, name, lambda _: {})
 
 
-def test_a_store_that_is_not_at_rest_fails_the_scenario_with_its_cause_before_anything_is_broken() -> None:
+def test_a_store_that_is_not_at_rest_is_refused_with_its_cause_before_anything_is_broken() -> None:
     cluster = shop()
-    world = world_of(cluster, Store("database"), Store("cache", [[BLIND]]))
-    with pytest.raises(Broken) as broken:
-        fault_injection.injector(world)
-    told = str(broken.value).splitlines()
-    assert told[0].startswith('"cache" is not at rest, and nothing was broken on purpose')
-    assert BLIND in told[1]
+    with pytest.raises(
+        Refusal, match=f'^"cache" is not at rest, and nothing was broken on purpose: {BLIND}'
+    ) as refused:
+        fault_injection.injector(world_of(cluster, Store("database"), Store("cache", [[BLIND]])))
+    assert refused.value.exit_code == ExitCode.UNSAFE_TARGET
     assert cluster.mutations == []
+
+
+@pytest.mark.parametrize(
+    ("otherwise", "ending"),
+    [({"followers": 0}, Refusal), ({"followers": 0, "resolves_names": "no"}, Broken), ({"quorum": 4}, Broken)],
+)
+def test_a_cache_that_is_set_up_never_to_come_to_rest_breaks_the_promise(
+    otherwise: dict[str, Any], ending: type[Exception]
+) -> None:
+    watcher = fake(**{"error": "", "followers": 2, "quorum": 2, "resolves_names": "yes", **otherwise})
+    cache = MagicMock(Redis, unrest=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
+    cache.name = "cache"
+    with pytest.raises(ending, match=BLIND):
+        fault_injection.injector(world_of(shop(), cache))
 
 
 def test_a_moment_of_unrest_is_waited_for_and_later_faults_of_a_scenario_ask_no_more() -> None:
@@ -127,7 +142,7 @@ def restarted(cluster: FakeCluster, clock: Clock) -> World:
 
 
 def test_nothing_is_broken_in_a_good_moment_of_what_restarts_again_and_again() -> None:
-    with pytest.raises(Broken, match="db-1 restarts again and again"):
+    with pytest.raises(Refusal, match="db-1 restarts again and again"):
         fault_injection.injector(restarted(shop(), Clock()))  # for the cluster no time passes: it has always just ended
 
 

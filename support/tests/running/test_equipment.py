@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -125,9 +126,19 @@ def test_an_observer_that_is_ready_nowhere_is_not_there() -> None:
         observer.Observer(installed({"a": True}, {"a": False}).cluster()).ensure(Source(), 0)
 
 
-@pytest.mark.parametrize("workload", [observer.WORKLOAD, janitor.WORKLOAD], ids=lambda workload: workload.name)
-def test_what_the_suite_brings_keeps_the_strictest_rules_for_pods(workload: install.Workload) -> None:
-    *_, body = yaml.safe_load_all(workload.manifest.read_text())
+def test_a_deployment_that_may_make_no_pod_tells_why_without_any_event() -> None:
+    failure = {"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: pods"}
+    owner = {"metadata": {"uid": "u"}, "status": {"conditions": [failure]}}
+    assert install.why_refused(fake(list=lambda *_, **__: []), owner) == "exceeded quota: pods"
+
+
+@pytest.mark.parametrize(
+    "manifest",
+    [observer.WORKLOAD.manifest, janitor.WORKLOAD.manifest, Path(job.__file__).with_suffix(".yaml")],
+    ids=lambda path: path.stem,
+)
+def test_what_the_suite_brings_keeps_the_strictest_rules_for_pods(manifest: Path) -> None:
+    *_, body = yaml.safe_load_all(manifest.read_text())
     spec = body["spec"]["template"]["spec"]
     assert spec["securityContext"]["runAsNonRoot"]
     assert spec["securityContext"]["seccompProfile"] == {"type": "RuntimeDefault"}

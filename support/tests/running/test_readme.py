@@ -21,6 +21,7 @@ from support.observers.attempts import Lateness
 from support.observers.downtime import Downtime
 from support.observers.verdicts import NEEDED, Evidence, judge
 from support.paths import project_dir
+from support.platforms import systems
 from support.profiles import load_profile, reference
 from support.running.lint import check_features
 from support.running.tags import refuse_unknown_tags
@@ -176,3 +177,10 @@ def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(t
     own.symlink_to("/bin/echo")
     variables = {"PATH": f"{script.parent}:/usr/bin:/bin", "XDG_DATA_HOME": str(tmp_path)}
     assert subprocess.check_output([script, "sync"], env=variables, timeout=10) == b"sync\n"
+
+
+def test_the_workflow_runs_every_system_with_words_that_the_command_knows() -> None:
+    job = yaml.safe_load((project_dir() / ".github/workflows/acceptance.yml").read_text())["jobs"]["platform"]
+    assert sorted(job["strategy"]["matrix"]["system"]) == sorted(one.name for one in systems.named(systems.ALL))
+    (line,) = (step["run"] for step in job["steps"] if " holdfast " in step.get("run", ""))
+    assert cli._parser().parse_known_args(shlex.split(line.partition(" holdfast ")[2]))[1] == ["--junit", "$CHOSEN"]
