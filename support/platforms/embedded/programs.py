@@ -56,6 +56,7 @@ class Program:
     link_flags: str = ""
     module: str = ""  # with one set of versions, so that what its programs share is compiled once; empty: the name
     patch: Patch | None = None
+    tags: str = ""  # of Go, with commas: what is left out
 
     @property
     def source(self) -> Path:
@@ -74,13 +75,19 @@ _TRACKER = Patch(
     "k8s.io/client-go/tools/cache/synctrack",
     "holdfast/kubernetes/synctrack",
 )
-CONTOUR = Program("contour", f"{CONTOUR_MODULE}/cmd/contour", 30, module="kubernetes", patch=_TRACKER)
+# Half of Envoy's types is code that validates them, which Contour never calls.
+CONTOUR = Program(
+    "contour", f"{CONTOUR_MODULE}/cmd/contour", 20, module="kubernetes", patch=_TRACKER, tags="disable_pgv"
+)
 ALL = (KUBE, COREDNS, LOCAL_PATH, CONTOUR)
 # No part of a cluster: built when somebody first needs an image with them, so they are not among ALL.
 VEGETA = Program("vegeta", ".", 25)
 JAEGER = Program("jaeger", "github.com/jaegertracing/jaeger/cmd/jaeger", 300)
 CNPG = Program("cnpg", "github.com/cloudnative-pg/cloudnative-pg/cmd/manager", 230)
 _CACHES = ("go-build", "go-mod")  # Go's own, in the folder of build results
+_COMPILERS = (
+    os.cpu_count() or 1
+) + 1  # at once; one more than processors, for the time in which one waits for the disk
 _ONE_BUILD = threading.Lock()  # each takes all processors and half of the memory, and may remove these caches
 
 
@@ -111,7 +118,7 @@ def _go_env(folders: Folders, architecture: str = "") -> dict[str, str]:
         # Compilers live for seconds: to collect garbage costs them a fifth of their time. All together they may take
         # half of the memory before they begin with it.
         "GOGC": "off",
-        "GOMEMLIMIT": f"{memory_gib() * 1024 / 2 / (os.cpu_count() or 1):.0f}MiB",
+        "GOMEMLIMIT": f"{memory_gib() * 1024 / 2 / _COMPILERS:.0f}MiB",
     }
 
 
@@ -183,7 +190,8 @@ def _compile(wanted: Sequence[Program], target: Path, folders: Folders, architec
             patched.write_text(file.read_text().replace(patch.old, patch.new))
             patched.replace(file)
     # Nobody debugs these programs: without what a debugger needs they are compiled in a sixth less time.
-    flags = ["-trimpath", "-tags=providerless", "-gcflags=all=-dwarf=false"]
+    flags = ["-trimpath", f"-p={_COMPILERS}", "-gcflags=all=-dwarf=false"]
+    flags += [",".join(["-tags=providerless", *(program.tags for program in wanted if program.tags)])]
     flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in _SELDOM_RUN]
     flags += [" ".join(["-ldflags=-s -w", *(program.link_flags for program in wanted)])]
     command: list[str | Path] = [
