@@ -19,7 +19,7 @@ class CommandFailed(Exception):
         self.command = list(command)
         self.code = code
         self.output = output
-        tail = " | ".join(line.strip() for line in output.strip().splitlines()[-LAST_WORDS:])
+        tail = " | ".join(dict.fromkeys(line.strip() for line in output.strip().splitlines()[-LAST_WORDS:]))
         super().__init__(f"`{' '.join(self.command[:4])}` ended with {code}: {tail or 'no output'}")
 
 
