@@ -154,7 +154,7 @@ class EmbeddedPlatform:
             key,
             self.folders,
             self.steps,
-            usually_s=60,
+            usually_s=20,
         )
 
     def _clear_if_outdated(self, nodes: int) -> None:

@@ -64,7 +64,7 @@ class Program:
         return HERE / "programs" / (self.module or self.name)
 
 
-KUBE = Program("kube", "./kube", 400, link_flags=_KUBE_FLAGS, module="kubernetes")
+KUBE = Program("kube", "./kube", 440, link_flags=_KUBE_FLAGS, module="kubernetes")
 COREDNS = Program("coredns", "./coredns", 10, module="kubernetes")
 LOCAL_PATH = Program("localpath", "github.com/rancher/local-path-provisioner", 5, module="kubernetes")
 CONTOUR_MODULE = "github.com/projectcontour/contour"
