@@ -1,15 +1,17 @@
 Feature: A website without one of its instances
 
-  A website is served by one or more programs, each of which runs several times.
+  A website is served by one or more programs, each in several copies side by side.
   Such a running copy is called an instance. Instances end every day: they crash, their
-  machine is mended, or a place is needed elsewhere. Whoever sees an error then may
-  not come back.
+  machine is mended, or they have to make room. Whoever sees an error then may
+  not come back. Where there are several programs, each loses an instance in turn.
 
   Rule: An instance that is shut down first serves those whose requests are on their way
 
+    Over a slow connection, a request takes half a second to arrive.
+
     @WB-102 @critical @disruptive
     Scenario: Nobody is turned away when an instance of the website is shut down
-      Given customers are looking at pages over slow lines
+      Given customers are looking at pages over slow connections
       When an instance of the website is shut down
       Then no customer was turned away
 

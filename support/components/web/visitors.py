@@ -117,7 +117,7 @@ def _come(system: AnySystem, probe: ProbeSpec, kept: Written | None = None) -> V
 # a second, in which several must come; whoever only adds to a rush is no rush.
 DOING: Mapping[str, tuple[Callable[[AnySystem, float], Visitors], float]] = {
     "looking at pages": (_look, 50.0),
-    "looking at pages over slow lines": (_look_slowly, 50.0),
+    "looking at pages over slow connections": (_look_slowly, 50.0),
     "looking at pages as usual": (_look, 10.0),
     "writing": (_write, 10.0),
 }
