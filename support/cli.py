@@ -83,7 +83,8 @@ def _status(_: argparse.Namespace) -> int:
         cluster = where.connect()
         for name, namespace in systems.delivered(cluster).items():
             asleep = delivery.is_asleep(cluster, namespace)
-            print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}")
+            wake = "; an `up` or `test` that names it wakes it" if asleep else ""
+            print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
     with contextlib.suppress(ApiError):  # who may not read them has not broken anything either
         for fault in intents.read_all(where.connect()) if status.running else ():
             print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")

@@ -14,6 +14,7 @@ from support.discovery.workload import Endangered, Found, Workload
 from support.profiles.model import Autoscaler
 
 _ENDANGERED = Endangered(spare="WB-102, WB-103", readiness="WB-104, WB-105", budget="WB-108", machines="WB-106")
+_ANY_PAGE = "add `contains`, or any page counts, even an empty one"
 _HTTP_PORTS = (80, 3000, 8000, 8080)  # on which programs speak HTTP that say nothing of it
 
 
@@ -41,7 +42,7 @@ def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found
         ports |= dict(serving)
         if names := list(dict.fromkeys(one.name for one, _ in serving)):
             what = f"a website at {site.entry['url']}, served by {', '.join(names)}"
-            comments = {"url": site.comment, "workloads": "add those behind it that answer its requests"}
+            comments = {"url": site.comment or _ANY_PAGE, "workloads": "add those behind it that answer its requests"}
             yield Found("web", site.name, what, {**site.entry, "workloads": names}, comments=comments)
     for one in workloads if ports else ():
         yield _workload(one, ports.get(one))

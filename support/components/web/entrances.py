@@ -69,7 +69,8 @@ def _services(system: Installation) -> list[str]:
     """Those in front of what serves the website; one of the profile that is not there is told by the diagnosis."""
     there = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
     named = (name for part in system.profile.site.workloads for name in system.addresses.in_front_of(part))
-    return [name for name in dict.fromkeys(named) if name in there]
+    asked = system.profile.site.host.partition(":")[0]  # also when its selector fits none of them
+    return [name for name in dict.fromkeys([*named, asked]) if name in there]
 
 
 def _causes(system: Installation, pages: Iterable[Answer]) -> list[str]:
@@ -100,5 +101,15 @@ def _policies(system: Installation) -> list[str]:
 def _nobody_listens(system: Installation) -> list[str]:
     """Services of the website that lead to nobody, or to ports where nobody accepts a connection."""
     called = {service: system.addresses.arrivals(service) for service in _services(system)}
-    nowhere = [f"{service} leads nowhere" for service, arrivals in called.items() if not arrivals]
+    nowhere = [
+        f"{service} leads nowhere{_unselected(system, service)}" for service, arrivals in called.items() if not arrivals
+    ]
     return [*nowhere, *unheard(system.observer, [one for arrivals in called.values() for one in arrivals])]
+
+
+def _unselected(system: Installation, service: str) -> str:
+    """The Service's selector, where no pod has such labels; else empty."""
+    found = [one for one in system.cluster.list("services", system.namespace) if one["metadata"]["name"] == service]
+    labels = ",".join(f"{key}={value}" for one in found for key, value in (one["spec"].get("selector") or {}).items())
+    nobody = labels and not system.cluster.list("pods", system.namespace, labels)
+    return f": no pod has the labels of its selector, {labels}" if nobody else ""

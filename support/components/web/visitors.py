@@ -74,6 +74,9 @@ def open_page(way: Way, site: Web) -> Answer:
 
 def wrong_with(answer: Answer, site: Web) -> str:
     """Why this is not the page that customers look at; empty when it is."""
+    if answer.status in _MOVED:  # without what follows a question mark: a sign-in puts secrets there
+        there = answer.headers.get("location", "").partition("?")[0]
+        return f"{answer.path} sends customers on to {there}: away from the website, or more than {_HOPS} times"
     if answer.status != 200:  # the only status of a page
         return f"{answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"
     return "" if site.contains in answer.text else f'{answer.path} is a page without "{site.contains}"'

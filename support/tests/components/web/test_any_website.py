@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -224,6 +225,17 @@ def test_an_error_page_is_no_page(world: World) -> None:
     assert (page.text, page.path) == (PAGE, "/start")
     other = site.model_copy(update={"contains": "Recipes"})
     assert wrong_with(page, other) == '/start is a page without "Recipes"'
+    circling = replace(page, status=302, headers={"location": "/start?key=secret"})
+    assert wrong_with(circling, site).startswith("/start sends customers on to /start: ")
+
+
+def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
+    home.objects["services", SPACE, "notes"]["spec"]["selector"] = {"app": "fornt"}
+    home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
+    seen: Any = world.installation.observer
+    seen.broken = lambda _: True
+    told = entrances.visit(world.installation).trouble(2)
+    assert told[0] == "notes leads nowhere: no pod has the labels of its selector, app=fornt"
 
 
 def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
