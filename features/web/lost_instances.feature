@@ -3,7 +3,8 @@ Feature: A website without one of its instances
   A website is served by one or more programs, each in several copies side by side.
   Such a running copy is called an instance. Instances end every day: they crash, their
   machine is mended, or they have to make room. Whoever sees an error then may
-  not come back. Where there are several programs, each loses an instance in turn.
+  not come back. Where there are several programs, an instance of each is shut down
+  or killed, one after the other.
 
   Rule: An instance that is shut down first serves those whose requests are on their way
 
