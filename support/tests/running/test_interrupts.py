@@ -73,13 +73,12 @@ def test_an_ignored_signal_stays_ignored_in_a_clean_up() -> None:
         signal.signal(signal.SIGINT, before)
 
 
-# Tells when it listens, counts its signals, and ends in good order, as behave does.
+# Ends in good order, as behave does. It tells that it listens from inside `try`: the signal may follow at once.
 CHILD = """
 import signal, sys, time
 def end(*_): raise KeyboardInterrupt
 signal.signal(signal.SIGTERM, end)
-print("listening", flush=True)
-try: time.sleep(30)
+try: print("listening", flush=True); time.sleep(30)
 except KeyboardInterrupt: sys.exit(5)
 """
 
