@@ -14,7 +14,7 @@ _own = logging.getLogger("service")
 
 
 class _Lines(JsonFormatter):
-    """Adds what every line has; the event's own fields come through `extra`."""
+    """Adds what every line has to the event's own fields."""
 
     def __init__(self, settings: Settings) -> None:
         super().__init__()
@@ -27,6 +27,7 @@ class _Lines(JsonFormatter):
         log_data |= request.fields()
         super().add_fields(log_data, record, message_dict)
         log_data.pop("message", None)
+        log_data |= log_data.pop("told", {})
 
 
 def start(settings: Settings) -> None:
@@ -40,9 +41,10 @@ def start(settings: Settings) -> None:
         event("sabotage_active", "deliberate defects are active", logging.WARNING, words=sorted(settings.sabotage))
 
 
-def event(name: str, message: str, level: int = logging.INFO, **more: Any) -> None:
+def event(name: str, message: str, level: int = logging.INFO, /, **more: Any) -> None:
     """Write one event with further fields; never a password, token, key, body or query.
 
     `exc_info=True` adds the present exception.
     """
-    _own.log(level, message, exc_info=more.pop("exc_info", None), extra={"event": name, **more})
+    # In one piece: fields of a line may be called like those that the library has for itself.
+    _own.log(level, message, exc_info=more.pop("exc_info", None), extra={"told": {"event": name, **more}})

@@ -3,7 +3,8 @@
 import re
 from collections.abc import Callable
 from contextvars import ContextVar
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Any
 from uuid import uuid4
 
 from opentelemetry import trace
@@ -18,6 +19,7 @@ class Numbers:
     request_id: str
     correlation_id: str
     replaced: tuple[tuple[str, int], ...] = ()  # header and length of what was not acceptable
+    noted: dict[str, Any] = field(default_factory=dict)  # what the request's own log line says beside
 
     def headers(self) -> dict[str, str]:
         """What goes with every answer and every call; in small letters, as gRPC wants them."""
@@ -41,6 +43,12 @@ def enter(header: Callable[[str], str | None]) -> Numbers:
     numbers = Numbers(taken["x-request-id"], taken["x-correlation-id"], tuple(replaced))
     present.set(numbers)
     return numbers
+
+
+def note(**more: Any) -> None:
+    """Add fields to the log line of the present request."""
+    if numbers := present.get():
+        numbers.noted.update(more)
 
 
 def fields() -> dict[str, str]:

@@ -8,7 +8,7 @@ from pydantic import Field, ValidationError, field_validator
 from pydantic_settings import BaseSettings, NoDecode, SettingsConfigDict, SettingsError
 
 # What a container has without any ConfigMap; every other name in its environment is a setting.
-GIVEN = {"PATH", "HOME", "HOSTNAME", "PWD", "OLDPWD", "SHLVL", "_", "LANG", "TERM", "TMPDIR", "SERVICE_PACKAGE"}
+GIVEN = {"PATH", "HOME", "HOSTNAME", "PWD", "OLDPWD", "SHLVL", "_", "LANG", "TERM", "TMPDIR"}
 GIVEN_PREFIXES = ("KUBERNETES_", "PYTHON", "OTEL_", "LC_", "PG")
 
 

@@ -6,7 +6,7 @@ import logging
 import signal
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import uvicorn
 from opentelemetry import propagate, trace
@@ -19,6 +19,9 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from ref_common import errors, log, request, sabotage, traces
 from ref_common.settings import Settings
+
+if TYPE_CHECKING:  # most programs have nothing to do with gRPC
+    from ref_common.rpc import Server
 
 REQUESTS = Counter("http_requests_total", "Requests answered", ["method", "route", "status"])
 SECONDS = Histogram(
@@ -112,18 +115,19 @@ class Service:
                 path=scope["path"],
                 status=answer.status,
                 duration_ms=round(seconds * 1000, 1),
+                **numbers.noted,
             )
 
-    def run(self, *ports: tuple[ASGIApp, int], rpc: Any = None, rpc_health: Any = None, **options: Any) -> None:
+    def run(self, *ports: tuple[ASGIApp, int], rpc: "Server | None" = None, **options: Any) -> None:
         """Serve until SIGTERM: unready at once, go on for `drain_s`, finish what is open, return.
 
-        A gRPC server and its health servicer may run beside; `options` are those of uvicorn.
+        A gRPC service may run beside; `options` are those of uvicorn.
         """
         loop = uvicorn.Config(ports[0][0], log_config=None).get_loop_factory()  # uvloop, where it is installed
         with asyncio.Runner(loop_factory=loop) as runner:
-            runner.run(self._run(ports, rpc, rpc_health, options))
+            runner.run(self._run(ports, rpc, options))
 
-    async def _run(self, ports: tuple[tuple[ASGIApp, int], ...], rpc: Any, rpc_health: Any, options: Any) -> None:
+    async def _run(self, ports: tuple[tuple[ASGIApp, int], ...], rpc: "Server | None", options: Any) -> None:
         common: dict[str, Any] = {
             "log_config": None,
             "access_log": False,
@@ -136,11 +140,11 @@ class Service:
         async def end() -> None:
             self.draining = True
             log.event("stopping", "asked to end")
-            if rpc_health:
-                rpc_health.enter_graceful_shutdown()
+            if rpc:
+                await rpc.withdraw()
             await asyncio.sleep(self.settings.drain_s)
             if rpc:
-                await asyncio.to_thread(rpc.stop(FINISHING_S).wait)
+                await rpc.stop(FINISHING_S)
             for server in servers:
                 server.should_exit = True
 
@@ -154,7 +158,7 @@ class Service:
         loop.add_signal_handler(signal.SIGTERM, asked_to_end)
         await asyncio.sleep(self.settings.start_delay_s)
         if rpc:
-            rpc.start()
+            await rpc.start()
         log.event("started", "serving")
         await asyncio.gather(*(server.serve() for server in servers))
 

@@ -1,12 +1,13 @@
 """A gRPC service that says what it hears, for the tests of the common package; over HTTP it calls the one at TARGET."""
 
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 
 import grpc
 from fastapi import FastAPI
-from grpc_health.v1 import health, health_pb2, health_pb2_grpc
-from ref_common import calls
-from ref_common.rpc import Around
+from ref_common import calls, request
+from ref_common.errors import Refusal
+from ref_common.rpc import Server
 from ref_common.settings import Settings
 from ref_common.web import Service
 
@@ -20,10 +21,13 @@ class Echo(Settings):
     target: str
 
 
-def say(message: bytes, context: grpc.ServicerContext) -> bytes:
-    """The message, unless it is one of two words."""
+async def say(message: bytes, _context: grpc.aio.ServicerContext) -> bytes:
+    """The message, unless it is one of a few words."""
+    request.note(letters=len(message))
     if message == b"refused":
-        context.abort(grpc.StatusCode.NOT_FOUND, "There is none.")
+        raise Refusal(404, "nothing", "There is none.")
+    if message == b"away":
+        raise Refusal(503, "away", "Come back later.")
     if message == b"defect":
         raise ZeroDivisionError("a defect")
     return message
@@ -31,27 +35,37 @@ def say(message: bytes, context: grpc.ServicerContext) -> bytes:
 
 settings = Echo.load()
 service = Service(settings)
-server = grpc.server(ThreadPoolExecutor(4), interceptors=[Around(settings)])  # threads: more than a test needs
 methods = {"Say": grpc.unary_unary_rpc_method_handler(say)}
-server.add_generic_rpc_handlers((grpc.method_handlers_generic_handler("small.Echo", methods),))
-servicer = health.HealthServicer()
-servicer.set("", health_pb2.HealthCheckResponse.SERVING)
-health_pb2_grpc.add_HealthServicer_to_server(servicer, server)
-server.add_insecure_port(f"127.0.0.1:{settings.other_port}")
+server = Server(settings, f"127.0.0.1:{settings.other_port}", "small.Echo", methods)
+RETRIES = """{"methodConfig": [{"name": [{"service": "small.Echo"}], "retryPolicy": {
+    "maxAttempts": 3, "initialBackoff": "0.01s", "maxBackoff": "0.01s", "backoffMultiplier": 1,
+    "retryableStatusCodes": ["UNAVAILABLE"]}}]}"""
 
-app = FastAPI(telemetry={"tracing": False, "metrics": False, "logs": False})
-channel = grpc.insecure_channel(settings.target)
+
+@asynccontextmanager
+async def connected(app: FastAPI) -> AsyncIterator[None]:
+    """Know the service at TARGET while the program serves."""
+    async with grpc.aio.insecure_channel(settings.target, options=[("grpc.service_config", RETRIES)]) as channel:
+        app.state.channel = channel
+        yield
+
+
+app = FastAPI(telemetry={"tracing": False, "metrics": False, "logs": False}, lifespan=connected)
 
 
 @app.get("/say/{word}")
-def answer(word: str) -> dict[str, str]:
+async def answer(word: str) -> dict[str, str]:
     """What the service at TARGET answered, with the numbers that came back."""
-    ask = channel.unary_unary("/small.Echo/Say")
+    call = app.state.channel.unary_unary("/small.Echo/Say")(
+        word.encode(),
+        timeout=5,  # seconds
+        metadata=tuple(calls.headers().items()),
+    )
     try:
-        said, call = ask.with_call(word.encode(), timeout=5, metadata=tuple(calls.headers().items()))  # seconds
-    except grpc.RpcError as error:
-        return {"code": error.code().name}
-    return {"code": call.code().name, "said": said.decode(), **dict(call.initial_metadata())}
+        said = await call
+    except grpc.aio.AioRpcError as error:
+        return {"code": error.code().name, "details": error.details() or ""}
+    return {"code": "OK", "said": said.decode(), **dict(await call.initial_metadata())}
 
 
-service.run((service.wrap(app), settings.port), rpc=server, rpc_health=servicer, host="127.0.0.1")
+service.run((service.wrap(app), settings.port), rpc=server, host="127.0.0.1")

@@ -3,27 +3,20 @@
 from __future__ import annotations
 
 import hashlib
-import itertools
-import json
-import os
-import shutil
-import socket
-import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any
 
+import grpc
 import httpx
 import pytest
 from conftest import Program
-from ref_testing import COMMON, free_port, until
+from ref_processes import FaultProxy, own_address
+from ref_testing import free_port, until
 
-FILES = COMMON / "images" / "fault-proxy"
-# An address of this process alone, since two of the proxy's ports are fixed: all of 127.0.0.0/8 leads home.
-ADDRESS = ".".join(map(str, (127, os.getpid() >> 16 & 255, os.getpid() >> 8 & 255, os.getpid() & 255)))
+ADDRESS = own_address()
 CALLER = {"x-request-id": "r-1", "x-correlation-id": "acc-1"}
 
 
@@ -44,42 +37,13 @@ class Shelf(BaseHTTPRequestHandler):
         """Nothing."""
 
 
-class Proxy:
-    """A running fault proxy and the ports of its routes."""
+class Proxy(FaultProxy):
+    """The proxy, the ports of its routes, and a client of the shelf behind it."""
 
-    def __init__(self, folder: Path, ports: dict[str, int], routes: str) -> None:
-        self.folder, self.ports, self._ids = folder, ports, itertools.count(1)
+    def __init__(self, folder: Path, ports: dict[str, int], *routes: str) -> None:
+        super().__init__(folder, ADDRESS, *routes)
+        self.ports = ports
         self.client = httpx.Client(base_url=f"http://{ADDRESS}:{ports['shelf']}", headers=CALLER, trust_env=False)
-        environment = {
-            "PATH": os.environ["PATH"],
-            "FAULT_PROXY_FILES": str(FILES),
-            "FAULT_PROXY_RUN": str(folder),
-            "FAULT_PROXY_ADDRESS": ADDRESS,
-            "ROUTES": routes,
-        }
-        with (folder / "log").open("w") as log:
-            script = ["bash", FILES / "fault-proxy-start.sh"]
-            self.process = subprocess.Popen(script, env=environment, stdout=log, stderr=log)
-
-    def answers(self) -> bool:
-        assert self.process.poll() is None, (self.folder / "log").read_text()
-        return self.client.get(f"http://{ADDRESS}:8404/readyz").text == "ok"
-
-    def plan(self, route: str, plan: str, seconds: int = 60) -> str:
-        """Plan a fault that ends after `seconds`; its id."""
-        name = f"f{next(self._ids)}"
-        self.set(route, f"id={name},until={int(time.time()) + seconds},{plan}")
-        return name
-
-    def set(self, route: str, text: str) -> None:
-        with socket.create_connection((ADDRESS, 9999)) as control:
-            control.sendall(f"set map {self.folder}/faults.map {route} {text}\n".encode())
-            assert control.makefile().read().strip() == ""
-
-    def calls(self, **fields: str) -> list[dict[str, Any]]:
-        """Log lines of calls with these fields."""
-        lines = [json.loads(line) for line in (self.folder / "log").read_text().splitlines() if line.startswith("{")]
-        return [line for line in lines if fields.items() <= line.items()]
 
 
 @pytest.fixture(scope="module")
@@ -91,23 +55,23 @@ def echo(start: Callable[..., Program]) -> Program:
 @pytest.fixture(scope="module")
 def running(echo: Program, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Proxy]:
     """The proxy with both services behind it."""
-    assert shutil.which("haproxy"), "HAProxy is missing: apt-get install haproxy"
     with ThreadingHTTPServer((ADDRESS, 0), Shelf) as shelf:
         threading.Thread(target=shelf.serve_forever, daemon=True).start()
-        ports = {"shelf": free_port(), "echo": int(echo.environment["TARGET"].split(":")[1]), "gone": free_port()}
+        ports = {name: free_port() for name in ("shelf", "gone", "silent")}
+        ports["echo"] = int(echo.environment["TARGET"].split(":")[1])
         routes = [
             f"shelf http {ports['shelf']} {ADDRESS}:{shelf.server_port}",
             f"echo grpc {ports['echo']} 127.0.0.1:{echo.environment['OTHER_PORT']}",
             f"gone http {ports['gone']} {ADDRESS}:9",
+            f"silent grpc {ports['silent']} {ADDRESS}:9",
         ]
-        proxy = Proxy(tmp_path_factory.mktemp("proxy"), ports, "\n".join(routes))
+        proxy = Proxy(tmp_path_factory.mktemp("proxy"), ports, *routes)
         try:
             until(proxy.answers)
             until(echo.answers)
             yield proxy
         finally:
-            proxy.process.kill()
-            proxy.process.wait()
+            proxy.kill()
             shelf.shutdown()
 
 
@@ -199,6 +163,11 @@ def test_with_nobody_behind_it_the_proxy_says_so(proxy: Proxy) -> None:
     [
         ("kind=latency,arg=50", "OK", True),
         ("kind=status,arg=5", "NOT_FOUND", False),
+        ("kind=status,arg=500", "INTERNAL", False),
+        ("kind=status,arg=503", "UNAVAILABLE", False),
+        ("kind=cut", "UNAVAILABLE", False),
+        ("kind=hang,arg=50", "UNAVAILABLE", False),
+        ("kind=malformed", "INTERNAL", False),
         ("kind=status,arg=14,match=/small.Echo/Other", "OK", True),
         ("kind=lost", "UNAVAILABLE", True),
     ],
@@ -206,14 +175,20 @@ def test_with_nobody_behind_it_the_proxy_says_so(proxy: Proxy) -> None:
 def test_faults_of_grpc(proxy: Proxy, echo: Program, plan: str, code: str, reached: bool) -> None:
     name = proxy.plan("echo", plan)
     assert echo.client.get("/say/hello", headers={"x-request-id": name}).json()["code"] == code
-    (line,) = until(lambda: proxy.calls(request_id=name))
-    assert line["path"] == "/small.Echo/Say"
-    assert line["deadline"] != "-"
+    attempts = until(lambda: proxy.calls(request_id=name))
+    assert {line["path"] for line in attempts} == {"/small.Echo/Say"}
+    assert "-" not in {line["deadline"] for line in attempts}
 
     def heard() -> bool:
         return any(one["request_id"] == name for one in echo.events("call"))
 
     assert (until(heard) if reached else heard()) == reached  # its line may come after the proxy's
+
+
+def test_with_nobody_behind_it_the_proxy_says_so_over_grpc(proxy: Proxy) -> None:
+    with grpc.insecure_channel(f"{ADDRESS}:{proxy.ports['silent']}") as channel, pytest.raises(grpc.RpcError) as error:
+        channel.unary_unary("/small.Echo/Say")(b"hello", timeout=5)  # seconds
+    assert error.value.code() is grpc.StatusCode.UNAVAILABLE
 
 
 @pytest.mark.usefixtures("proxy")

@@ -72,8 +72,8 @@ def test_a_cache_gets_its_password_where_no_list_of_processes_shows_it(tmp_path:
 
 
 def test_a_service_becomes_the_program_that_is_named(tmp_path: Path) -> None:
-    environment = {"PATH": os.environ["PATH"], "TMPDIR": str(tmp_path), "SERVICE_PACKAGE": "json"}
-    words = ["bash", IMAGES / "services" / "service-start.sh", "tool", "--compact"]
+    environment = {"PATH": os.environ["PATH"], "TMPDIR": str(tmp_path)}
+    words = ["bash", IMAGES / "services" / "service-start.sh", "json.tool", "--compact"]
     with subprocess.Popen(words, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         output, _ = process.communicate('{"left": 3}', LONGEST_S)
     assert (process.returncode, output) == (0, '{"left":3}\n')

@@ -59,7 +59,7 @@ spec:
           labelSelector: {matchLabels: {app.kubernetes.io/name: api-gateway}}
       containers:
         - name: service
-          args: [gateway]
+          args: [hello_dd.gateway]
           ports: [{name: http, containerPort: 8000}]
           env:
             - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: hello-dd-postgres, key: ORDERS_PASSWORD}}}
@@ -88,7 +88,7 @@ spec:
     spec:
       containers:
         - name: service
-          args: [worker]
+          args: [hello_dd.worker]
           ports: [{name: http, containerPort: 8003}]
           env:
             - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: hello-dd-postgres, key: ORDERS_PASSWORD}}}

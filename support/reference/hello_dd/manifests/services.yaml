@@ -29,7 +29,7 @@ spec:
           labelSelector: {matchLabels: {app.kubernetes.io/name: inventory-service}}
       containers:
         - name: service
-          args: [inventory]
+          args: [hello_dd.inventory]
           ports: [{name: http, containerPort: 8001}]
           env:
             - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: hello-dd-postgres, key: INVENTORY_PASSWORD}}}
@@ -59,7 +59,7 @@ spec:
     spec:
       containers:
         - name: service
-          args: [pricing]
+          args: [hello_dd.pricing]
           ports: [{name: http, containerPort: 8002}]
           env:
             - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: hello-dd-postgres, key: PRICING_PASSWORD}}}

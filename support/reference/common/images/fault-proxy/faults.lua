@@ -31,20 +31,26 @@ local function answer(txn, status, headers, body)
   txn:done(txn:reply{status = status, headers = lists, body = body})
 end
 
+-- What a gRPC caller is told. A status is planned as gRPC's own code, or as one of HTTP where a plan suits any service.
+local function grpc_code(plan)
+  local code = plan.kind == "status" and tonumber(plan.arg) or plan.kind == "malformed" and 500 or 503
+  if code < 100 then return tostring(code) end
+  return code == 500 and "13" or "14" -- INTERNAL, UNAVAILABLE
+end
+
 core.register_action("fault", {"http-req"}, function(txn)
   if standing_ms > 0 then core.msleep(standing_ms) end
   local plan = plan_for(txn)
   if not plan then return end
   txn:set_var("txn.fault", plan.id)
-  txn:set_var("txn.kind", plan.kind) -- haproxy.cfg has the rest of `cut`, `hang` and `lost`
-  if plan.kind == "latency" then
-    core.msleep(tonumber(plan.arg))
-  elseif plan.kind == "hang" then
-    core.msleep(tonumber(plan.arg or HANG_MS))
+  txn:set_var("txn.kind", plan.kind) -- haproxy.cfg has the rest of `lost`, and over HTTP of `cut` and `hang`
+  if plan.kind == "latency" then core.msleep(tonumber(plan.arg)) end
+  if plan.kind == "hang" then core.msleep(tonumber(plan.arg or HANG_MS)) end
+  if plan.kind == "latency" or plan.kind == "lost" then return end
+  if begins_with(txn.sf:req_fhdr("content-type"), "application/grpc") then
+    answer(txn, 200, {["content-type"] = "application/grpc", ["grpc-status"] = grpc_code(plan)}, "")
   elseif plan.kind == "malformed" then
     answer(txn, 200, {["content-type"] = "application/json"}, '{"productId": "1')
-  elseif plan.kind == "status" and begins_with(txn.sf:req_fhdr("content-type"), "application/grpc") then
-    answer(txn, 200, {["content-type"] = "application/grpc", ["grpc-status"] = plan.arg}, "")
   elseif plan.kind == "status" then
     answer(txn, tonumber(plan.arg), {["content-type"] = "application/json"},
       '{"error":{"code":"planned_fault","message":"A planned fault.","details":{}}}')

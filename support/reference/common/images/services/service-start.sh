@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts one of a system's programs: the first argument names it, the others are its own.
+# Starts one of a system's programs: the first argument names its module, the others are its own.
 set -euo pipefail
 echo $$ >"$TMPDIR/main.pid" # of this shell, which becomes the program
-exec python3 -m "$SERVICE_PACKAGE.$1" "${@:2}"
+exec python3 -m "$@"

@@ -22,7 +22,6 @@ from hello_dd.shapes import Price, Product
 _pages, _slow, _kept = count(1), count(1), dict[str, tuple[float, Any]]()
 _added = count(1)
 _latest: dict[str, str] = {}
-_later: set[asyncio.Task[None]] = set()
 
 
 async def kept(product_id: str, page: Callable[[str], Awaitable[Any]]) -> Any:
@@ -110,18 +109,6 @@ def simulated_checkout(body: bytes) -> Response:
         items = []
     receipt = {"orderId": f"ORD-{int(time.time())}", "status": "CONFIRMED", "items": items, "total": "0.00"}
     return JSONResponse(receipt | {"currency": "USD"}, 201)
-
-
-def later(work: Callable[[], Awaitable[Any]]) -> None:
-    """Do something in 2 s."""
-
-    async def wait() -> None:
-        await asyncio.sleep(2)
-        await work()
-
-    task = asyncio.create_task(wait())
-    _later.add(task)  # the loop itself would forget it
-    task.add_done_callback(_later.discard)
 
 
 async def naive_error(request: Request, error: Any) -> Response:

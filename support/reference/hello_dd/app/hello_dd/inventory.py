@@ -8,6 +8,7 @@ from psycopg.errors import UniqueViolation
 from psycopg.rows import DictRow
 from ref_common import log
 from ref_common.errors import Refusal
+from ref_common.pages import answer, application, read
 from ref_common.request import present
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
@@ -29,7 +30,7 @@ from hello_dd.shapes import (
     Reserved,
     StockLevel,
 )
-from hello_dd.web import admit_staff, answer, application, health, product_id, read
+from hello_dd.web import admit_staff, health, product_id
 
 SLOW_S = 5  # what a simulated slow answer takes: longer than anybody waits for it
 

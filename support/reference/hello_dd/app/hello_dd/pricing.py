@@ -3,6 +3,7 @@
 from psycopg import AsyncConnection
 from psycopg.rows import DictRow
 from ref_common.errors import Refusal
+from ref_common.pages import answer, application, read
 from ref_common.web import Service
 from starlette.requests import Request
 from starlette.responses import Response
@@ -11,7 +12,7 @@ from starlette.routing import Route
 from hello_dd.database import Batches, Database
 from hello_dd.settings import Store
 from hello_dd.shapes import NewPrice, Price, Prices, ProductIds
-from hello_dd.web import answer, application, health, product_id, read
+from hello_dd.web import health, product_id
 
 
 class Settings(Store):

@@ -1,56 +1,19 @@
 """What the store's HTTP services share beside the common package."""
 
 import secrets
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable
 
-from pydantic import BaseModel, ValidationError
 from ref_common.errors import Refusal
+from ref_common.pages import answer
 from ref_common.sabotage import sabotaged
 from ref_common.web import Ready
-from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import BaseRoute
 
 from hello_dd.settings import Guarded, Store
 from hello_dd.shapes import PRODUCT_ID, Health
 
 TOKEN_HEADER = "x-failure-mode-token"  # noqa: S105, the header's name
-S = TypeVar("S", bound=BaseModel)
-
-
-def application(routes: Sequence[BaseRoute], *needs: AbstractAsyncContextManager[Any]) -> Starlette:
-    """An application whose `needs` are open while it serves."""
-
-    @asynccontextmanager
-    async def lifespan(_app: Starlette) -> AsyncIterator[None]:
-        async with AsyncExitStack() as opened:
-            for need in needs:
-                await opened.enter_async_context(need)
-            yield
-
-    return Starlette(routes=routes, lifespan=lifespan)
-
-
-async def read(request: Request, shape: type[S]) -> S:
-    """The request's body. Raises Refusal 422 that names every field that is wrong."""
-    try:
-        return shape.model_validate_json(await request.body())
-    except ValidationError as error:
-        fields = [{"field": ".".join(map(str, one["loc"])) or "body", "reason": one["msg"]} for one in error.errors()]
-        raise invalid(*fields) from None
-
-
-def invalid(*fields: dict[str, str]) -> Refusal:
-    """For a request that is wrong whatever the data are."""
-    return Refusal(422, "invalid_request", "The request cannot be accepted as sent.", fields=list(fields))
-
-
-def answer(shape: BaseModel, status: int = 200, headers: dict[str, str] | None = None) -> Response:
-    """The shape as JSON."""
-    return Response(shape.model_dump_json(), status, headers, "application/json")
 
 
 def product_id(request: Request, code: str = "product_not_found") -> str:

@@ -1,10 +1,9 @@
 """The worker: makes stock reports, takes over those of a lost worker, and ends orders that were left behind."""
 
-import asyncio
 import logging
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import Iterator
+from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -14,7 +13,9 @@ from prometheus_client import Counter
 from psycopg.rows import DictRow
 from psycopg.types.json import Jsonb
 from ref_common import log
+from ref_common.background import again_and_again
 from ref_common.errors import Refusal
+from ref_common.pages import application
 from ref_common.request import Numbers, present
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
@@ -25,7 +26,6 @@ from hello_dd.jobs import REPORT, Queue
 from hello_dd.receipts import give_back
 from hello_dd.settings import Store
 from hello_dd.shapes import Products, ReportLine, Result, Sales, Totals
-from hello_dd.web import application
 
 CALL_S = 10.0  # the longest wait for an answer: no customer waits for the worker
 LOOK_S = 2.0  # between two looks for what was left behind; the gateway has given back its own by then
@@ -196,25 +196,6 @@ def _on_behalf_of(row: DictRow, step: str) -> Iterator[None]:
         present.reset(before)
 
 
-@asynccontextmanager
-async def _again_and_again(work: Callable[[], Awaitable[None]], pause_s: float) -> AsyncIterator[None]:
-    """Do something in the background, whatever becomes of it, with a pause after each time."""
-
-    async def go_on() -> None:
-        while True:
-            try:
-                await work()
-            except Exception as error:  # the database may be away, or a service
-                message = f"{work.__name__} goes on in {pause_s:.0f} s"
-                log.event("work_interrupted", message, logging.WARNING, reason=type(error).__name__)
-            await asyncio.sleep(pause_s)
-
-    task = asyncio.create_task(go_on())
-    yield
-    task.cancel()
-    await asyncio.wait([task])
-
-
 def main() -> None:
     """Work until SIGTERM."""
     settings = Settings.load()
@@ -222,7 +203,7 @@ def main() -> None:
     service = Service(settings, database.ready)
     inventory = Dependency("inventory", settings.inventory_service_url, CALL_S)
     reports, orders = Reports(settings, database, inventory), Orders(settings, database, inventory)
-    background = [_again_and_again(work, LOOK_S) for work in (reports.work, reports.take_over, orders.settle)]
+    background = [again_and_again(work, LOOK_S) for work in (reports.work, reports.take_over, orders.settle)]
     service.run((service.wrap(application([], database, inventory, *background)), settings.port))
 
 

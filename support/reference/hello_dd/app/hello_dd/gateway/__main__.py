@@ -1,6 +1,7 @@
 """Starts the gateway."""
 
 from ref_common import errors, web
+from ref_common.pages import application
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
@@ -14,7 +15,6 @@ from hello_dd.gateway.orders import Orders
 from hello_dd.gateway.pages import Pages
 from hello_dd.gateway.reports import Reports
 from hello_dd.settings import Guarded
-from hello_dd.web import application
 
 
 class Settings(Guarded):

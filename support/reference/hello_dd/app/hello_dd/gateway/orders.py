@@ -11,7 +11,9 @@ from prometheus_client import Counter
 from psycopg import AsyncConnection
 from psycopg.rows import DictRow
 from ref_common import log
+from ref_common.background import later
 from ref_common.errors import Refusal
+from ref_common.pages import invalid, read
 from ref_common.request import ACCEPTED, present
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
@@ -23,7 +25,6 @@ from hello_dd.calls import Dependency
 from hello_dd.database import Database
 from hello_dd.receipts import give_back, receipt
 from hello_dd.shapes import Basket, Item, Price, Receipt, Reservation, Reserved
-from hello_dd.web import invalid, read
 
 # Orders that one instance carries out at the same moment, as many as the stock service has database connections: the
 # last of more would wait there for longer than a call may take.
@@ -152,7 +153,7 @@ class Orders:
             confirmed = await _write_confirmation(connection, order_id, prices)
             if sabotaged("confirm-before-commit"):
                 await connection.rollback()
-                defects.later(lambda: self._confirm_late(order_id, prices))
+                later(lambda: self._confirm_late(order_id, prices), pause_s=2)
         return confirmed
 
     async def _confirm_late(self, order_id: str, prices: list[Price]) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Mapping
 from typing import Any, TypeVar
 
 from ref_common.errors import Refusal
+from ref_common.pages import read
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
@@ -14,7 +15,7 @@ from starlette.routing import Route
 from hello_dd import defects
 from hello_dd.calls import Dependency
 from hello_dd.shapes import Price, Prices, Product, ProductIds, Products, Shape
-from hello_dd.web import product_id, read
+from hello_dd.web import product_id
 
 PATIENCE = 1.8  # times the limit of a call: a first attempt and most of a second one
 Part = dict[str, Any]

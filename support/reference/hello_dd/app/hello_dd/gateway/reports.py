@@ -6,6 +6,7 @@ from uuid import uuid4
 from procrastinate.exceptions import ConnectorException
 from ref_common import calls
 from ref_common.errors import Refusal
+from ref_common.pages import answer, read
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
@@ -13,7 +14,6 @@ from starlette.routing import Route
 from hello_dd.database import SENTENCES, Database
 from hello_dd.jobs import REPORT, Queue
 from hello_dd.shapes import Report, ReportAccepted, ReportOrder
-from hello_dd.web import answer, read
 
 UNAVAILABLE = "reports_unavailable"
 JOB_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")

@@ -1,0 +1,37 @@
+"""What the monolith counts of the roll-out."""
+
+from prometheus_client import Counter, Gauge, Histogram
+from pybreaker import CircuitBreaker, CircuitBreakerListener, CircuitBreakerState
+from ref_common import log
+
+ROUTES = Counter("marketplace_route_total", "Requests by where they were sent first", ["destination", "user_type"])
+REASONS = Counter("marketplace_route_reason_total", "Requests by the rule that decided", ["reason"])
+SECONDS = Histogram("marketplace_route_duration_seconds", "Time to the whole answer", ["destination", "operation"])
+FALLBACKS = Counter("marketplace_fallback_total", "Answers in place of the service", ["reason"])
+STATE = Gauge("marketplace_circuit_breaker_state", "0 closed, 1 half-open, 2 open")
+TRIPS = Counter("marketplace_circuit_breaker_trips_total", "Times that it has opened")
+RECOVERIES = Counter("marketplace_circuit_breaker_recoveries_total", "Times that it has closed again")
+REJECTED = Counter("marketplace_circuit_breaker_rejected_requests_total", "Requests that it has kept from the service")
+CONNECTED = Gauge("marketplace_microservice_connected", "1 while the connection stands")
+PERCENT = Gauge("marketplace_rollout_percent", "The share that is in force")
+INVITED = Gauge("marketplace_canary_users", "Customers who are invited")
+SWITCHED_ON = Gauge("marketplace_feature_flag_enabled", "1 while the main switch is on")
+STATES = {"closed": 0, "half-open": 1, "open": 2}
+
+
+class Watch(CircuitBreakerListener):
+    """Shows what becomes of the breaker in figures and log."""
+
+    def state_change(
+        self, _breaker: CircuitBreaker, old_state: CircuitBreakerState | None, new_state: CircuitBreakerState
+    ) -> None:
+        """A late failure opens what is open: that is no change."""
+        old, new = old_state.name if old_state else "", new_state.name
+        if old == new:
+            return
+        STATE.set(STATES[new])
+        if new == "open":
+            TRIPS.inc()
+        elif new == "closed":
+            RECOVERIES.inc()
+        log.event("breaker", f"the breaker is {new}", **{"from": old, "to": new})

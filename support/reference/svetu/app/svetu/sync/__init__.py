@@ -1,0 +1,1 @@
+"""The copier: keeps the private sellers' listings of both sides equal."""

@@ -1,0 +1,20 @@
+# What both databases have beside the common server.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: any                          # the target of the patch decides
+spec:
+  template:
+    spec:
+      volumes:
+        - {name: sql, configMap: {name: svetu-sql}}
+      containers:
+        - name: postgres
+          resources:
+            requests: {cpu: 10m, memory: 96Mi}
+            limits: {memory: 384Mi}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 256Mi}}

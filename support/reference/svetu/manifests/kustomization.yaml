@@ -1,0 +1,31 @@
+# The whole marketplace. Its namespace is said here only; no other file names it.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: svetu
+resources:
+  - settings.yaml
+  - databases.yaml
+  - programs.yaml
+  - fault-proxy.yaml
+components:
+  - ../../common/manifests/service
+  - ../../common/manifests/fault-proxy
+configMapGenerator:
+  - name: svetu-sql
+    files: [database.sql]
+generatorOptions: {disableNameSuffixHash: true}   # it is read once: a change must not restart the databases
+labels:
+  - pairs: {app.kubernetes.io/part-of: svetu}
+    includeTemplates: true
+patches:
+  - path: ../../common/manifests/postgres/server.yaml
+    target: {kind: StatefulSet, labelSelector: runs=database}
+  - path: database.yaml
+    target: {kind: StatefulSet, labelSelector: runs=database}
+  - path: owner.yaml
+    target: {kind: Deployment, labelSelector: owns=database}
+  - target: {kind: Deployment, labelSelector: runs=service}
+    patch: |-
+      - op: add
+        path: /spec/template/spec/containers/0/image
+        value: holdfast/svetu:1

@@ -1,0 +1,2 @@
+namespace: b-market
+prefix: b-

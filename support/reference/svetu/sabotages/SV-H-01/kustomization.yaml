@@ -1,0 +1,34 @@
+# The same marketplace under other names: whoever knows them by heart does not find it.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+labels:
+  - pairs: {side: b}
+    includeSelectors: true
+patches:
+  - target:
+      kind: Deployment|StatefulSet
+      name: monolith|listings|listings-sync|svetu-postgres|listings-postgres
+    patch: |
+      - {op: replace, path: /metadata/labels/app, value: b-market}
+      - {op: replace, path: /spec/template/metadata/labels/app, value: b-market}
+  # Names inside of settings are text, which kustomize leaves alone.
+  - patch: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {name: svetu-rollout}
+      data:
+        LISTINGS_GRPC_URL: b-listings:50051
+  - patch: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {name: svetu-common}
+      data:
+        MONOLITH_DATABASE: postgresql://svetu_app@b-svetu-postgres:5432/svetubd
+        LISTINGS_DATABASE: postgresql://listings_app@b-listings-postgres:5433/listings
+  - patch: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: {name: fault-proxy}
+      data:
+        ROUTES: |
+          listings grpc 50051 b-listings:50051

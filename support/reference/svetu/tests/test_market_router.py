@@ -1,0 +1,76 @@
+"""Who is moved to the listings service, by settings alone."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from ref_common import log, sabotage
+from svetu.monolith.router import Router, bucket
+from svetu.settings import Rollout
+from svetu.tokens import Customer
+
+STAFF = Customer(900, staff=True)
+VISITOR = Customer()
+
+
+def router(**changes: str) -> Router:
+    """As delivered, but for these settings."""
+    usual = {
+        "use_marketplace_microservice": "true",
+        "marketplace_rollout_percent": "0",
+        "marketplace_canary_user_ids": "1, 2,3",
+    }
+    settings = Rollout.model_construct(service_name="monolith", **(usual | changes))
+    sabotage.start(settings)
+    return Router(settings, admin_override=True)
+
+
+@pytest.mark.parametrize(
+    ("number", "expected"), [(0, 78), (1, 19), (2, 54), (3, 17), (7, 43), (42, 28), (777, 47), (12345, 54)]
+)
+def test_a_customer_is_always_in_the_same_hundredth(number, expected):
+    router()
+    assert bucket(number) == expected
+
+
+@pytest.mark.parametrize(("percent", "moved"), [(0, 0), (10, 106), (25, 247), (50, 496), (75, 733), (100, 1000)])
+def test_a_share_moves_about_as_many_customers(percent, moved):
+    chosen = router(marketplace_rollout_percent=str(percent), marketplace_canary_user_ids="")
+    assert sum(chosen.decide(Customer(number), private=True).moved for number in range(1, 1001)) == moved
+
+
+@pytest.mark.parametrize(
+    ("changes", "customer", "private", "decision"),
+    [
+        ({}, Customer(1), True, (True, "canary_user")),
+        ({}, Customer(11), True, (False, "rollout_zero_percent")),
+        ({}, VISITOR, True, (False, "rollout_zero_percent")),
+        ({}, STAFF, True, (True, "admin_override")),
+        ({}, STAFF, False, (False, "monolith_only")),
+        ({"use_marketplace_microservice": "TRUE "}, STAFF, True, (False, "feature_flag_disabled")),
+        ({"use_marketplace_microservice": "1"}, Customer(1), True, (False, "feature_flag_disabled")),
+        ({"marketplace_rollout_percent": "100"}, VISITOR, True, (True, "rollout_full")),
+        ({"marketplace_rollout_percent": "50"}, Customer(7), True, (True, "rollout_percent")),
+        ({"marketplace_rollout_percent": "43"}, Customer(7), True, (False, "rollout_percent_monolith")),
+    ],
+)
+def test_the_first_rule_that_fits_decides(changes, customer, private, decision):
+    found = router(**changes).decide(customer, private)
+    assert (found.moved, found.reason) == decision
+    assert found.side == ("microservice" if found.moved else "monolith")
+
+
+@pytest.mark.parametrize("share", ["invalid", "-10", "150", "12.5", "", "\N{FULLWIDTH DIGIT FIVE}"])
+def test_a_share_that_cannot_be_read_moves_nobody_and_is_told(share, capsys):
+    log.start(Rollout.model_construct(service_name="monolith"))
+    found = router(marketplace_rollout_percent=share).decide(Customer(7), private=True)
+    assert found.reason == "rollout_zero_percent"
+    said = [json.loads(line) for line in capsys.readouterr().out.splitlines()]
+    (told,) = [line for line in said if line["event"] == "setting_rejected"]
+    assert (told["name"], told["value"], told["used"]) == ("MARKETPLACE_ROLLOUT_PERCENT", share, 0)
+
+
+def test_of_the_invited_only_bad_entries_are_dropped():
+    chosen = router(marketplace_canary_user_ids=" 5 ,x,7,")
+    assert [number for number in range(10) if chosen.decide(Customer(number), private=True).moved] == [5, 7]
