@@ -17,6 +17,12 @@ def machine_carries_load(context: BehaveContext, load: Callable[[World], None]) 
     load(context.world)
 
 
+@given("calls to the {service:Part} can be disturbed")
+def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
+    """They go through a proxy that can delay, lose and refuse them, and counts them."""
+    context.world.installation.lead_through_proxy(context.world, service)
+
+
 @when("{victim:Victim} {loss:Loss}")
 def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
     """Something is lost, changed or given back, while customers go on."""

@@ -7,7 +7,6 @@ from support.running.grammar import then, when
 from support.running.vocabulary import Duration
 from support.systems.jewelry_shop.shop import shop_of
 from support.systems.jewelry_shop.sign_in import authentication, people, web_session
-from support.systems.jewelry_shop.store import Store
 from support.world import BehaveContext
 
 
@@ -22,13 +21,6 @@ def person_signs_in_everywhere(context: BehaveContext, person: str) -> None:
     """One sign-in at each instance of the application, each of them then used at all instances."""
     somebody = people.person_of(context.world, person)
     context.world.things.put(authentication.sign_in_everywhere(shop_of(context.world), somebody))
-
-
-@when("somebody tries to use the shop as its owner with {what:Credentials}")
-def somebody_pretends_to_be_the_owner(context: BehaveContext, what: str) -> None:
-    """With a wrong name or password by signing in; with a false sign-in by looking, selling and changing the stock."""
-    store = context.world.things.get(Store)
-    context.world.things.put(authentication.pretend(shop_of(context.world), store, what))
 
 
 @then("the {person:Person} is recognised within {limit:Duration}")

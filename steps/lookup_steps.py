@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from support.components import leaders
-from support.components.calls import counted, order, traces
+from support.components.calls import counted, order, pauses, traces
 from support.components.looked_up import Agreement, is_as_agreed
 from support.components.lookups import LookUp
 from support.evidence.attach import attach_text
@@ -44,6 +44,12 @@ def service_was_called(context: BehaveContext, service: str, times: int) -> None
 def service_was_left_alone(context: BehaveContext, service: str) -> None:
     """The answers were given without it."""
     counted.demand_calls(context.world, service, 0)
+
+
+@then("the {service:Part} is tried again every {pause:Duration} until it works")
+def service_is_tried_again(context: BehaveContext, service: str, pause: Duration) -> None:
+    """Nobody calls it in between, and as soon as it works it is used as before."""
+    pauses.demand_pauses(context.world, service, pause)
 
 
 @then("the trace shows within {limit:Duration} how long each service took")

@@ -35,11 +35,11 @@ def customers_are_served_again(context: BehaveContext, limit: Duration) -> None:
     expect(judged, keeps_the_promise(f"customers served within {limit}"), reason)
 
 
-@then("customers can buy again within {limit:Duration} {moment:Moment}")
-def customers_can_buy_again_after(context: BehaveContext, limit: Duration, moment: str) -> None:
+@then("customers {are_back:Back} again within {limit:Duration} {moment:Moment}")
+def customers_are_back_after(context: BehaveContext, are_back: str, limit: Duration, moment: str) -> None:
     """The same, but the time counts from a later moment."""
     judged = failover.MOMENTS[moment](context.world, limit)
-    reason = f"Customers could not buy again within {limit} {moment}: {judged.verdict.reason}"
+    reason = f"Customers {are_back} again within {limit} {moment}: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"customers served within {limit}"), reason)
 
 

@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from support.components import refusals
 from support.components.comparison import Confirmed, has_no_differences
 from support.components.looked_up import Requests
+from support.components.refusals import Attempt
 from support.expect import expect
-from support.running.grammar import then
-from support.world import BehaveContext
+from support.running.grammar import then, when
+from support.world import BehaveContext, World
+
+
+@when("somebody {pretends:Pretence} with {what:Credentials}")
+def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], Attempt], what: str) -> None:
+    """With a wrong name or password by signing in; with a false sign-in by looking and changing something."""
+    context.world.things.put(pretends(context.world, what))
 
 
 @then("it is refused because {reason:Reason}")

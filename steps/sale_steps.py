@@ -14,10 +14,10 @@ from support.running.vocabulary import Duration
 from support.world import BehaveContext, World
 
 
-@when("{seller:Seller} tries one sale for each of these mistakes:")
-def mistaken_sales_are_tried(context: BehaveContext, seller: Callable[[World, Any], Attempt]) -> None:
-    """Each mistake is made in a sale that would be good without it."""
-    context.world.things.put(seller(context.world, context.table))
+@when("{somebody_tries:Trial} for each of these mistakes:")
+def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], Attempt]) -> None:
+    """Each mistake is made in something that would be good without it."""
+    context.world.things.put(somebody_tries(context.world, context.table))
 
 
 @then("the sale costs {total:Money}")

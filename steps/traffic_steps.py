@@ -6,8 +6,9 @@ from decimal import Decimal
 
 from support.components import served, stores, traffic
 from support.components.postgres import writer
+from support.components.web import endurance
 from support.expect import expect
-from support.running.grammar import given, then
+from support.running.grammar import given, then, when
 from support.running.vocabulary import Duration
 from support.world import BehaveContext
 
@@ -16,6 +17,19 @@ from support.world import BehaveContext
 def customers_are_doing(context: BehaveContext, doing: str) -> None:
     """They do this all the time, whatever happens to the system."""
     traffic.begin(context.world, context.world.installation.customers(doing))
+
+
+@when("customers are {doing:Doing} for {span:Duration}")
+def customers_go_on(context: BehaveContext, doing: str, span: Duration) -> None:
+    """They do this all the time, and nothing is broken."""
+    context.world.things.put(endurance.watch(context.world, doing, span))
+
+
+@then("no part needs more and more memory")
+def no_part_needs_more_memory(context: BehaveContext) -> None:
+    """Every instance needs as much at the end as soon after the beginning, with a little to spare."""
+    seen = context.world.things.get(endurance.Endurance)
+    expect(seen, endurance.needs_no_more(), "A part of the system needs more and more memory")
 
 
 @given("data is being saved in the {store:Store} all the time")
@@ -45,11 +59,11 @@ def few_customers_were_turned_away(context: BehaveContext, share: Decimal) -> No
     expect(seen, served.turned_away_at_most(float(share)), f"More than {share} % of customers were turned away")
 
 
-@then("{share:Percent} of the served customers waited at most {limit:Duration}")
-def customers_were_served_within(context: BehaveContext, share: Decimal, limit: Duration) -> None:
-    """Almost all customers had their answer in time."""
-    reason = f"Fewer than {share} % of the served customers had their answer within {limit}"
-    expect(served.served(context.world), served.were_served_within(float(share), limit), reason)
+@then("{share:Percent} of the {whose:Group} customers waited at most {limit:Duration}")
+def customers_were_served_within(context: BehaveContext, share: Decimal, whose: str, limit: Duration) -> None:
+    """Almost all customers had their answer in time; where there are several groups of them, in each group."""
+    reason = f"Fewer than {share} % of the {whose} customers had their answer within {limit}"
+    expect(served.served(context.world), served.were_served_within(float(share), limit, whose), reason)
 
 
 @then("customers waited between {least:Duration} and {most:Duration} longer meanwhile")

@@ -7,7 +7,7 @@ import json
 import secrets
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, Protocol
 from urllib.parse import urlsplit
 
@@ -131,6 +131,14 @@ def trace_id(request: str) -> str:
 def traceparent(request: str) -> str:
     """The header that asks for a trace of a request (W3C Trace Context), whatever share of requests has one."""
     return f"00-{trace_id(request)}-{secrets.token_hex(8)}-01"
+
+
+def numbered(call: Call, run: str, **headers: str) -> Call:
+    """The same with the numbers by which the system's logs and traces know it. An empty header is not sent at all."""
+    told = {**headers, "X-Request-ID": request_id(run), **call.headers}
+    asked = told["X-Request-ID"]  # the request serves no purpose but its own
+    told = {"traceparent": traceparent(asked), "X-Correlation-ID": asked, **told}
+    return replace(call, headers={name: value for name, value in told.items() if value})
 
 
 def _text_of(answer: httpx.Response, end: float) -> str:

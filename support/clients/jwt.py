@@ -9,7 +9,18 @@ import json
 import secrets
 from collections.abc import Callable, Mapping
 from datetime import datetime
+from functools import cache
 from typing import Any
+
+from cryptography.hazmat.primitives.asymmetric import rsa
+from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import (
+    Encoding,
+    NoEncryption,
+    PrivateFormat,
+    load_pem_private_key,
+)
 
 from support.waiting import Unknown
 
@@ -19,7 +30,8 @@ _PARTS = 3  # header, claims, signature
 _AGO_S = 30  # seconds since an expired sign-in ended: no clock of a cluster is that wrong, no leniency that long
 _LATER_S = 600  # seconds that a sign-in made here is good for: longer than any scenario
 _DAY_S = 86_400
-_SIGNED = {"alg": "HS256", "typ": "JWT"}
+_PRIVATE_KEY = "-----BEGIN"
+_KEY_BITS = 2048  # of a key of the suite's own; a shorter one is refused by libraries
 _UNSIGNED = {"alg": "none", "typ": "JWT"}
 
 
@@ -33,9 +45,21 @@ def claims_of(token: str) -> Claims:
 
 
 def signed(claims: Claims, key: str) -> str:
-    """A sign-in with these claims, signed with this key."""
-    head = f"{_packed(_SIGNED)}.{_packed(claims)}"
+    """A sign-in with these claims, signed with this key: a private one in PEM (RS256), or a common one (HS256)."""
+    private = key.startswith(_PRIVATE_KEY)
+    head = f"{_packed({'alg': 'RS256' if private else 'HS256', 'typ': 'JWT'})}.{_packed(claims)}"
+    if private:
+        return f"{head}.{_base64(_loaded(key).sign(head.encode(), PKCS1v15(), SHA256()))}"
     return f"{head}.{_base64(hmac.new(key.encode(), head.encode(), hashlib.sha256).digest())}"
+
+
+@cache
+def _loaded(key: str) -> rsa.RSAPrivateKey:
+    """The key itself; reading it takes longer than a hundred signatures."""
+    found = load_pem_private_key(key.encode(), None)
+    if not isinstance(found, rsa.RSAPrivateKey):
+        raise Unknown("the key that signs the sign-ins is of a kind that the suite does not know")
+    return found
 
 
 def lasting(token: str, key: str, now: datetime) -> str:
@@ -58,8 +82,12 @@ def altered(token: str, key: str, now: datetime) -> str:
 
 
 def signed_elsewhere(token: str, key: str, now: datetime) -> str:
-    """The right claims, signed with a key that is not the shop's."""
-    return signed(claims_of(lasting(token, key, now)), secrets.token_urlsafe(64))  # as long as the shop's own
+    """The right claims, signed with a key that is not the shop's, but of the same kind."""
+    other = secrets.token_urlsafe(64)  # as long as the shop's own
+    if key.startswith(_PRIVATE_KEY):
+        made = rsa.generate_private_key(public_exponent=65537, key_size=_KEY_BITS)  # 65537: the usual one
+        other = made.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
+    return signed(claims_of(lasting(token, key, now)), other)
 
 
 def unsigned(token: str, key: str, now: datetime) -> str:

@@ -33,6 +33,12 @@ class Account:
         return f"Account({self.user}@{self.database})"  # never the password
 
 
+def place_of(host: str, port: int) -> tuple[str, int]:
+    """Name and port of a database: a Service may publish another port than its members have, and then brings it."""
+    name, _, own = host.partition(":") if host.count(":") == 1 else (host, "", "")  # more are an address of IPv6
+    return name, int(own or port)
+
+
 class SqlClient:
     """Asks as one account; a new connection for each question, so that an old one hides nothing."""
 
@@ -42,8 +48,7 @@ class SqlClient:
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
         """The rows of the answer, each by column name. Raises QuestionFailed, within `within` seconds."""
         answer = self._observer.ask_sql(
-            host,
-            self._port,
+            *place_of(host, self._port),
             self._account.user,
             self._account.password,
             self._account.database,

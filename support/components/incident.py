@@ -29,6 +29,9 @@ _LOOK_S = 5.0  # seconds for one look at everything that the system consists of
 _SHOWN = 3  # different answers that show the pattern
 _OUTCOMES = {"ok": OK, "fail": FAIL}  # everything else: nobody can know
 
+# What customers do again after a failure, in the words of the features, and how it is told that they do not.
+BACK = {"can buy": "could not buy", "are served": "were not served"}
+
 Figure = tuple[str, str]  # name and value
 
 
@@ -286,8 +289,8 @@ def let_happen(
     Under the eyes of customers it becomes the scenario's incident, unless an earlier fault still lasts: then customers
     are away since that one. `alongside`: the system need not be whole.
     """
-    traffic, ready = world.find_traffic(), injector(world)
-    if traffic is None or any(one.fault.seconds for one in ready.open):
+    traffic, ready, earlier = world.find_traffic(), injector(world), world.find_incident(Incident)
+    if traffic is None or (earlier and earlier.injection in ready.open and earlier.injection.fault.seconds):
         runs = [traffic.run, *traffic.others] if traffic else []
         return ready.inject(fault, runs, hit, alongside=alongside)
     warm_up(world)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
 
-from support.clients.http import Answer, Call, PublicWay, request_id, traceparent
+from support.clients.http import Answer, Call, PublicWay, numbered
 from support.clients.sql import SqlClient
 from support.cluster import Cluster, Json, NotFound
 from support.cluster.workloads import is_ready
@@ -157,6 +157,9 @@ class Installation:
     def unserved(self) -> list[str]:
         """What is wrong with the answers that customers get although everything calls itself ready."""
         return []
+
+    def lead_through_proxy(self, world: World, service: str) -> None:
+        """Calls to a service go through the fault proxy until the scenario ends. In most systems they always do."""
 
     def refused_write(self) -> str:
         """What a customer is told who stores something new; empty when it is confirmed."""
@@ -330,7 +333,7 @@ class InsideWay:
 
     def send(self, method: str, path: str, body: Any = None, headers: Any = None, within: float = _ANSWER_S) -> Answer:
         """One exchange, as through the entrance."""
-        call = self._complete(Call(method, path, body, headers or {}))
+        call = numbered(Call(method, path, body, headers or {}), self._run, Host=self.host)
         came = self._observer.ask_http(self.base + path, method=method, headers=call.headers, json=body, within=within)
         return _answer(call, came)
 
@@ -340,15 +343,9 @@ class InsideWay:
 
     def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = _ANSWER_S) -> list[Answer]:
         """Several exchanges, so many at the same time, or all of them; each on a connection of its own."""
-        complete = [self._complete(call) for call in calls]
+        complete = [numbered(call, self._run, Host=self.host) for call in calls]
         came = self._observer.ask_http_often(self.base, complete, at_once or len(complete), within)
         return [_answer(call, one) for call, one in zip(complete, came, strict=True)]
-
-    def _complete(self, call: Call) -> Call:
-        headers = {"Host": self.host, "X-Request-ID": request_id(self._run), **call.headers}
-        asked = headers["X-Request-ID"]  # the request serves no purpose but its own
-        headers = {"traceparent": traceparent(asked), "X-Correlation-ID": asked, **headers}
-        return replace(call, headers={name: value for name, value in headers.items() if value})
 
 
 class InstanceWay(InsideWay):

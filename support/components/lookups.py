@@ -9,7 +9,7 @@ from support.components.autoscaler import autoscaler
 from support.components.configuration import configuration, in_use
 from support.components.installation import Installation
 from support.components.leaders import Leader
-from support.components.postgres import backup
+from support.components.postgres import backup, tables
 from support.components.postgres.cluster import Postgres
 from support.components.quota import capacity, quota, usage
 from support.components.redis.cluster import Redis
@@ -32,6 +32,7 @@ _READERS: Mapping[str, Callable[[Installation], object]] = {
     "the settings and passwords in use": in_use.ask_instances,
     "the processor and memory figures": usage.read,
     "the backups": backup.read_latest,
+    "the databases": tables.look_up,
 }
 
 

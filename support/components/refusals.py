@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, ClassVar
 
 from support.clients.answers import cause_of
 from support.clients.http import Answer
@@ -95,6 +95,33 @@ class Attempt(Forbidden):
         """Of each thing that was tried; nothing tried proves nothing."""
         found = [text for one in self.tried for text in one.complaints(reason)]
         return found if self.tried else [f"nobody tried: {self.what}"]
+
+
+@dataclass(frozen=True, slots=True)
+class Asked(Requests, Forbidden):
+    """One kind of question, asked once or often. An answer may be a refusal: what it says is another question."""
+
+    unserved: ClassVar[str] = "Not everybody had an answer in time"
+    what: str  # as the subject of a sentence
+    answers: Sequence[Answer]
+
+    def __str__(self) -> str:
+        return f"{self.what}: {len(self.answers)} answers {sorted({answer.status for answer in self.answers})}"
+
+    def trouble(self, limit: float) -> Sequence[str]:
+        """See Answers."""
+        late = [one for one in self.answers if one.error or one.seconds > limit]
+        found = [f"{one.path}: {one.error or 'an answer'} after {one.seconds:.2f} s" for one in late]
+        return found if self.answers else ["nobody asked"]
+
+    def title(self) -> str:
+        """See Forbidden."""
+        return self.what
+
+    def complaints(self, reason: Reason) -> Sequence[str]:
+        """See Forbidden."""
+        found = [text for answer in self.answers for text in Tried(self.what, answer).complaints(reason)]
+        return found if self.answers else ["nobody asked"]
 
 
 def mistakes_of(table: Any, known: Collection[str]) -> list[str]:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from support.components.autoscaler.latency import read_latency
 from support.components.autoscaler.load_peak import LoadPeakStory
@@ -15,7 +15,7 @@ from support.components.workloads.replacement import Deletion, Taken, await_full
 from support.components.workloads.workloads import Pod
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.attempts import Attempt, unwatched
-from support.observers.verdicts import Service, service
+from support.observers.verdicts import service
 from support.waiting import Deadline, Unknown
 from support.world import World
 
@@ -27,6 +27,7 @@ _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many we
 _SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it
 _UNAVAILABLE = 503
 _SHOWN = 3  # different answers that show the pattern
+SERVED = "served"  # whoever had an answer, in the place of the name of a group
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +43,16 @@ class Served:
     hidden: Sequence[str] = ()  # what breaks the promise although another instance has helped out
     gap: float = 0.0  # longest time in which nobody was served, in seconds
     pause: float = 0.0  # longest time in which nobody asked, in seconds
+    waited: Sequence[float] = ()  # seconds, of each who was served, the shortest first; empty: only `p95` is known
+    groups: Mapping[str, Served] = field(default_factory=dict)  # the same of each group that is judged alone
+
+    def within(self, percent: float) -> float:
+        """Seconds in which so many of those who were served had their answer. Raises Unknown when nobody knows it."""
+        if self.waited:
+            return self.waited[min(len(self.waited) - 1, int(len(self.waited) * percent / 100))]
+        if percent != _KNOWN_SHARE:
+            raise Unknown(f"the time is known in which {_KNOWN_SHARE} % were served, not {percent:g} %")
+        return self.p95
 
     def __str__(self) -> str:
         return f"{self.failed} of {self.requests} failed, 95 % within {self.p95:.2f} s"
@@ -76,13 +87,12 @@ def _during_growth(world: World) -> Served:
 def _during(incident: Incident) -> Served:
     """From the fault until some seconds after its end."""
     incident.await_end()
-    journal = incident.traffic.stop()
-    attempts = journal.attempts(incident.traffic.leading)
+    traffic, journal = incident.traffic, incident.traffic.stop()
+    attempts = [one for name in traffic.groups or (traffic.leading,) for one in journal.attempts(name)]
     if journal.interrupted:
         raise Unknown(f"the customers were interrupted: {journal.end_reason}")
     causes = taken_out(incident).complaints() if isinstance(incident, MasterFailover) else ()
-    found = service(attempts, incident.fault, max((one.start for one in attempts), default=incident.fault))
-    return _served(found, _DURING_FAULT, causes)
+    return _served(traffic, attempts, incident.fault, _DURING_FAULT, causes)
 
 
 def _since_taken(world: World, taken: Taken) -> Served:
@@ -94,13 +104,31 @@ def _since_taken(world: World, taken: Taken) -> Served:
     journal = traffic.stop()
     attempts = journal.attempts()
     pause = _longest_pause(traffic)
-    found = service(attempts, taken.since, max(one.start for one in attempts))
-    return _served(found, _SINCE_TAKEN, why_turned_away(world, found.errors), pause)
+    causes = why_turned_away(world, {one.error for one in attempts if one.start >= taken.since and not one.ok})
+    return _served(traffic, attempts, taken.since, _SINCE_TAKEN, causes, pause)
 
 
-def _served(found: Service, needed: int, causes: Sequence[str], pause: float = 0.0) -> Served:
-    told = [f"{count} x {text}" for text, count in found.errors.items()]
-    return Served(found.attempts, found.failed, told, found.p95, needed, causes, gap=found.longest_gap, pause=pause)
+def _served(
+    traffic: Traffic,
+    attempts: Sequence[Attempt],
+    since: float,
+    needed: int,
+    causes: Sequence[str],
+    pause: float = 0.0,
+) -> Served:
+    """The figures of all attempts from a moment on, and of each group of customers."""
+
+    def figures(some: Sequence[Attempt], needed: int) -> Served:
+        found = service(some, since, max((one.start for one in some), default=since))
+        told = [f"{count} x {text}" for text, count in found.errors.items()]
+        why = [*causes, *traffic.explain(found.errors)]
+        seen = Served(found.attempts, found.failed, told, found.p95, needed, why, gap=found.longest_gap, pause=pause)
+        return replace(seen, waited=found.waited)
+
+    names = sorted(set(traffic.groups.values()))
+    groups = {whose: [one for one in attempts if traffic.groups.get(one.probe) == whose] for whose in names}
+    alone = {whose: figures(some, needed // len(names)) for whose, some in groups.items()}
+    return replace(figures(attempts, needed), groups=alone)
 
 
 def _await_requests(world: World, taken: Taken, needed: int) -> None:
@@ -136,19 +164,33 @@ def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
             found = [f"{seen.failed} of {seen.requests} requests failed: {'; '.join(seen.told)}", *found]
         return [*seen.causes, *found] if found else []
 
-    return without_complaints(f"at most {percent:g} % of the requests failed", complaints)
+    return without_complaints(f"at most {percent:g} % of the requests failed", _of_each_group(complaints))
 
 
-def were_served_within(share: float, seconds: float) -> ComplaintMatcher[Served]:
-    """Matches when `share` percent (95) of those who were served had their answer in time."""
-    if share != _KNOWN_SHARE:
-        raise Unknown(f"the time is known in which {_KNOWN_SHARE} % were served, not {share:g} %")
+def _of_each_group(judge: Callable[[Served], list[str]], whose: str = SERVED) -> Callable[[Served], list[str]]:
+    """What speaks against each group of customers, or against this one: none may hide behind another."""
+
+    def complaints(seen: Served) -> list[str]:
+        if whose not in (SERVED, *seen.groups):
+            raise Unknown(f"nobody knows who the {whose} customers are")
+        chosen = {name: one for name, one in seen.groups.items() if whose in (SERVED, name)}
+        return [f"{name} customers: {text}" for name, one in chosen.items() for text in judge(one)]
+
+    return lambda seen: complaints(seen) if seen.groups or whose != SERVED else judge(seen)
+
+
+def were_served_within(share: float, seconds: float, whose: str = SERVED) -> ComplaintMatcher[Served]:
+    """Matches when `share` percent of those who were served had their answer in time.
+
+    `whose`: the group that is meant; SERVED stands for everybody, and each group is judged alone.
+    """
 
     def complaints(seen: Served) -> list[str]:
         _demand_enough(seen)
-        return [] if seen.p95 <= seconds else [*seen.causes, f"95 % of the requests took up to {seen.p95:.2f} s"]
+        took = seen.within(share)
+        return [] if took <= seconds else [*seen.causes, f"{share:g} % of the requests took up to {took:.2f} s"]
 
-    return without_complaints(f"{share:g} % within {seconds:g} s", complaints)
+    return without_complaints(f"{share:g} % within {seconds:g} s", _of_each_group(complaints, whose))
 
 
 def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import secrets
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 
@@ -32,7 +32,7 @@ _TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its machine", CA
 # What was done to the system while customers came.
 NORMAL, _SINCE = "in normal operation", "while something was broken, changed or repaired"
 
-LONGEST_S = 420.0  # a run ends by itself then, also when the suite has died
+LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
 _REACHED_S = 60.0  # seconds until the agent of a machine that was cut off can be reached again
 _STOP_S = 30.0  # seconds until attempts under way have ended: the longest deadline is 12 s
 
@@ -56,6 +56,7 @@ class Traffic:
     written: str = "sales"  # what is confirmed to them
     members: Workload | None = None  # who confirms, where that is told by address only
     names: dict[str, str] = field(default_factory=dict)  # by address: of those members that were seen
+    groups: Mapping[str, str] = field(default_factory=dict)  # probe -> whose it is, where each group is judged alone
 
     # What only customers of a system can do.
 
@@ -71,6 +72,11 @@ class Traffic:
     def request(self) -> tuple[str, Mapping[str, str]]:
         """Address and headers of a page that costs its workload something. Raises Unknown when there is none."""
         raise Unknown("these customers ask for no page")
+
+    def explain(self, told: Collection[str]) -> Sequence[str]:
+        """What it means that customers were told this, where only their system knows it."""
+        del told
+        return ()
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
         """Others look through each of these entrances, name -> address. Raises Unknown when they cannot."""

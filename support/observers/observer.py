@@ -29,7 +29,8 @@ _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, a
 _HERE = Path(__file__).parent
 _ROLE = "holdfast.dev/role=observer"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_PACKAGES = ("psycopg", "typing-extensions")  # pure Python: the image has the C library that they need
+# Pure Python: the image has the C library that the first one needs.
+_PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe")
 WORKLOAD = Workload(
     "daemonsets", "observer", _HERE / "manifests/observer.yaml", _HERE / "agent", "observer-agent", _PACKAGES
 )
@@ -109,6 +110,16 @@ class Observer:
         questions = [
             {"kind": "http", "url": base + one.path, "method": one.method, "headers": one.headers, "json": one.body}
             for one in calls
+        ]
+        return [_http_answer(one) for one in self._ask_often(questions, at_once, within)]
+
+    def ask_grpc(self, base: str, calls: Sequence[Call], at_once: int = 1, within: float = 5.0) -> list[HttpAnswer]:
+        """The same over gRPC. Each body is a message in base64, and so is the text of an answer 200.
+
+        An answer has the HTTP status that stands for its code, and the code itself in `error.code`.
+        """
+        questions = [
+            {"kind": "grpc", "url": base + one.path, "headers": one.headers, "message": one.body} for one in calls
         ]
         return [_http_answer(one) for one in self._ask_often(questions, at_once, within)]
 

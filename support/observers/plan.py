@@ -27,7 +27,7 @@ class ProbeSpec(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class HttpProbe:
-    """A request that is ok with an expected status and, if given, with these words and fields of JSON; else failed."""
+    """A request that is ok with an expected status and, if given, with these words, headers and fields of JSON."""
 
     name: str
     rate: float
@@ -37,6 +37,7 @@ class HttpProbe:
     json: Any = None
     expect_status: Sequence[int] = (200,)
     expect_fields: Mapping[str, str] = field(default_factory=dict)
+    expect_headers: Mapping[str, str] = field(default_factory=dict)  # names in small letters
     expect_words: str = ""
     within: float = 5.0  # seconds of one attempt
     sending_s: float = 0.0  # seconds of these for which the request is on its way, as on a slow line
@@ -54,6 +55,7 @@ class HttpProbe:
             "json": self.json,
             "expect_status": list(self.expect_status),
             "expect_fields": dict(self.expect_fields),
+            "expect_headers": dict(self.expect_headers),
             "expect_words": self.expect_words,
             "sending_s": self.sending_s,
         }

@@ -153,6 +153,7 @@ class Service:
     slowest: float
     longest_gap: float  # seconds without any confirmation
     errors: Mapping[str, int]  # how often each error was told
+    waited: Sequence[float] = ()  # seconds, of each confirmed one, the shortest first
 
     @property
     def failed_share(self) -> float:
@@ -176,6 +177,7 @@ def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
         slowest=lengths[-1] if lengths else 0.0,
         longest_gap=longest_gap(inside, since, max((one.end for one in inside), default=until)).seconds,
         errors=errors,
+        waited=lengths,
     )
 
 

@@ -119,6 +119,8 @@ class Postgres(Workload):
     """what fails it over; without it, or `cnpg`, nothing takes over, and nothing of it is promised"""
     backup: Backup | None = None
     """who makes backups; without it none is promised"""
+    tables: dict[str, str] = {}
+    """a table that must be there -> the table without which none of its rows may be there; empty: it stands alone"""
 
     @property
     def services(self) -> Mapping[str, frozenset[int]]:

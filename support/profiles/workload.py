@@ -70,6 +70,8 @@ class Workload(Section):
     """the Service or Services in front, each with its ports when they differ: `orders:80,8000`"""
     health: str = ""
     """the page that an instance answers with 200 when it serves"""
+    grpc: int = Field(0, ge=0, le=65535)
+    """the port on which an instance speaks gRPC; it is asked there, too, whether it serves (grpc.health.v1)"""
     volume: Volume | None = None
     """the volume of each instance"""
     reaches: list[str] | None = None

@@ -10,7 +10,7 @@ from typing import TypeVar
 import behave
 import parse
 
-from support.components import lookups, network_policies, nodes, refusals, single_roles, stores
+from support.components import incident, lookups, network_policies, nodes, refusals, served, single_roles, stores
 from support.components.calls import counted, disturbed
 from support.components.completeness import WEBSITE, WHOLE_SYSTEM
 from support.components.configuration import secrecy, uses
@@ -28,6 +28,7 @@ from support.systems.hello_dd import words as hello_dd
 from support.systems.jewelry_shop import victims
 from support.systems.jewelry_shop import words as jewelry_shop
 from support.systems.jewelry_shop.sales import prices
+from support.systems.svetu import words as svetu
 
 Meaning = TypeVar("Meaning")
 
@@ -121,6 +122,10 @@ def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
         "Complete": [*parts(), WHOLE_SYSTEM, WEBSITE],
         "Doing": list(visitors.DOING),
         "Site": ["shop", WEBSITE],
+        "Group": [served.SERVED],
+        "Back": incident.BACK,
+        # How many of those who want the same are served at the same time; 0: all of them.
+        "Timing": {"at the same moment": 0, "one after the other": 1},
         "Subject": leaders(),
         "Subjects": lookups.SUBJECTS,
         "Callers": network_policies.CALLERS,
@@ -141,7 +146,7 @@ def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
         "Reason": list(refusals.OF_THE_PLATFORM),
         "Thing": {"sale": Sale},
         "Name": NAMES,
-        "Release": rollout.RELEASES,
+        "Release": rollout.releases(parts()),
         "Used": uses.USES,
         "Readable": secrecy.PLACES,
         "Demand": quota.demands(),
@@ -151,7 +156,7 @@ def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
 def _closed_lists() -> dict[str, dict[str, object]]:
     """For each kind of gap in a sentence the words of all systems; a word without a meaning stands for itself."""
     found: dict[str, dict[str, object]] = {}
-    for lists in (_of_all(), hello_dd.WORDS, jewelry_shop.WORDS):
+    for lists in (_of_all(), hello_dd.WORDS, jewelry_shop.WORDS, svetu.WORDS):
         for kind, words in lists.items():
             told = words if isinstance(words, Mapping) else {word: word for word in words}
             found.setdefault(kind, {}).update(told)

@@ -18,8 +18,8 @@ from support.profiles.subject import CALLED, about
 from support.running.order import is_chosen
 from support.running.vocabulary import shipped_and_chosen
 
-# Each Given and When of these files stops a part, changes its size or release, or overruns it with customers.
-_HARMFUL = {"failure_steps.py", "release_steps.py", "capacity_steps.py"}
+# Each Given and When of these files stops a part, changes its settings, size or release, or overruns it with customers.
+_HARMFUL = {"failure_steps.py", "release_steps.py", "capacity_steps.py", "svetu_rollout_steps.py"}
 
 
 def unknown_sentences(undefined: Iterable[Any], known: StepRegistry, folder: Path | None = None) -> Iterator[str]:
@@ -65,14 +65,21 @@ def refuse_foreign_parts(features: Iterable[Any], config: Any, known: StepRegist
         for scenario in (one for one in feature.walk_scenarios() if own and is_chosen(one, config)):
             for step in scenario.all_steps:
                 match = known.find_match(step)
-                told = [str(one.original) for one in match.arguments] if match else []
-                foreign = [part for part in everywhere - own if any(part in text for text in told)]
+                told = " ".join(str(one.original) for one in match.arguments) if match else ""
+                foreign = [part for part in everywhere - own if re.search(rf"\b{part}\b", _without(own, told))]
                 if part := max(foreign, key=len, default=""):
                     raise Refusal(
                         f'{step.location}: "{step.name}" speaks of the {part}, which {system} does not have.',
                         f"Its parts are: {', '.join(sorted(own))}.",
                         ExitCode.USAGE,
                     )
+
+
+def _without(own: Iterable[str], text: str) -> str:
+    """What is left of a text without the names of its own parts: one of them may contain that of a foreign one."""
+    for part in sorted(own, key=len, reverse=True):
+        text = text.replace(part, "")
+    return text
 
 
 def _called(profile: Profile, system: str) -> Iterable[str]:

@@ -8,10 +8,15 @@ from support.components.installation import Installation
 from support.components.web.any_system import AnySystem
 from support.systems.hello_dd.store import HelloDD
 from support.systems.jewelry_shop.shop import JewelryShop
+from support.systems.svetu.market import Svetu
 from support.world import World
 
 # Folder below features/ -> the platform as one scenario of that system uses it.
-_OF_ITS_OWN: Mapping[str, Callable[[World], Installation]] = {"jewelry-shop": JewelryShop, "hello-dd": HelloDD}
+_OF_ITS_OWN: Mapping[str, Callable[[World], Installation]] = {
+    "jewelry-shop": JewelryShop,
+    "hello-dd": HelloDD,
+    "svetu": Svetu,
+}
 
 
 def installation_for(world: World) -> Installation:

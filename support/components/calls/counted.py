@@ -12,7 +12,7 @@ from support.matchers import ComplaintMatcher, without_complaints
 from support.waiting import Unknown, throughout
 from support.world import World
 
-TIMES = {"once": 1, "twice": 2}
+TIMES = {"once": 1, "twice": 2, "three times": 3}
 _WRITTEN_S = 10.0  # seconds until a call is in the log that the cluster shows; usually well below one
 _LATEST_S = 60  # seconds since the latest requests at most: a call without an id before them says nothing of them
 _UNSEEN_S = 2.0  # seconds for which no further call may turn up: one that was made has been written down by then

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from hamcrest import anything
 
@@ -25,26 +25,28 @@ _TROUBLES = {
     "closes the connection": "kind=cut",
     "breaks off its answer": "kind=malformed",
 }
-_ONCE = {
-    "answer of": {"is lost": "kind=lost"},
-    "call to": {
-        "fails on the way": "kind=status,arg=502",
-        "is refused": "kind=status,arg=503",
-        "is cut off": "kind=cut",
-    },
+# What happens to the next calls, and to how many of them.
+_NEXT: Mapping[str, tuple[int, Mapping[str, str]]] = {
+    "answer of": (1, {"is lost": "kind=lost"}),
+    "call to": (
+        1,
+        {"fails on the way": "kind=status,arg=502", "is refused": "kind=status,arg=503", "is cut off": "kind=cut"},
+    ),
+    "two calls to": (2, {"fail on the way": "kind=status,arg=502"}),
+    "four calls to": (4, {"fail": "kind=status,arg=500"}),
 }
 
 
 def victims(services: Iterable[str]) -> list[Victim]:
-    """Each of these services as its callers find it, and its next call and answer."""
+    """Each of these services as its callers find it, and its next calls and answer."""
     return [
         victim
         for service in services
         for victim in (
             Victim(f"the {service}", troubles={word: lasting(service, plan) for word, plan in _TROUBLES.items()}),
             *(
-                Victim(f"the next {what} the {service}", {word: _next(service, plan) for word, plan in ways.items()})
-                for what, ways in _ONCE.items()
+                Victim(f"the next {what} the {service}", {word: _next(service, n, plan) for word, plan in ways.items()})
+                for what, (n, ways) in _NEXT.items()
             ),
         )
     ]
@@ -55,8 +57,8 @@ def lasting(service: str, plan: str) -> Trouble:
     return lambda world, seconds: disturb(world, service, plan, seconds)
 
 
-def _next(service: str, plan: str) -> Loss:
-    return lambda world: disturb(world, service, f"{plan},count=1", _NEXT_S)
+def _next(service: str, number: int, plan: str) -> Loss:
+    return lambda world: disturb(world, service, f"{plan},count={number}", _NEXT_S)
 
 
 def delay(world: World, service: str, late: float, seconds: float) -> None:

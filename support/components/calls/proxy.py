@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from support.cluster import Json
@@ -14,6 +14,9 @@ from support.faults.processes import Place
 from support.waiting import Unknown
 
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
+# A status that a plan speaks of, as a gRPC service says it: INTERNAL, and twice UNAVAILABLE.
+_CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
+_HTTP_ONLY = ("kind=cut", "kind=malformed")
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +27,7 @@ class CallProxy:
     place: Place
     control: int  # the port at which it is told what to do
     routes: Mapping[str, str]  # name of an entry of the profile -> what the proxy calls it
+    grpc: Collection[str] = ()  # those of these routes that speak gRPC
 
     def route(self, service: str) -> str:
         """What the proxy calls a service. Raises Unknown when nobody calls that through it."""
@@ -32,8 +36,16 @@ class CallProxy:
         return self.routes[service]
 
     def disturbance(self, service: str, plan: str, seconds: float) -> CallsDisturbed:
-        """The fault that does with calls to a service what `plan` says."""
-        return CallsDisturbed(self.place, self.control, self.route(service), service, plan, seconds)
+        """The fault that does with calls to a service what `plan` says, in the words of HTTP.
+
+        Raises Unknown when callers over gRPC would see something else.
+        """
+        route, (kind, *more) = self.route(service), plan.split(",")
+        if route in self.grpc:
+            if kind in _HTTP_ONLY:
+                raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
+            plan = ",".join([kind, *(_CODES.get(one, one) for one in more)])
+        return CallsDisturbed(self.place, self.control, route, service, plan, seconds)
 
     def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
         """Its log lines of the calls to a service that have ended in the last seconds."""
@@ -55,6 +67,7 @@ def proxy_of(system: Installation) -> CallProxy:
         raise Unknown(f"{len(ready)} instances of {section.service} are ready, and one must be told and asked")
     place = Place(system.namespace, ready[0]["metadata"]["name"], ready[0]["spec"]["containers"][0]["name"])
     told = system.cluster.exec(place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container).stdout
-    ports = {int(port): name for name, _, port, _ in map(str.split, filter(str.strip, told.splitlines()))}
+    lines = [line.split() for line in told.splitlines() if line.strip()]  # name, protocol, port, target
+    ports = {int(port): name for name, _, port, _ in lines}
     known = {entry: ports[port] for entry, port in section.routes.items() if port in ports}
-    return CallProxy(system, place, section.control, known)
+    return CallProxy(system, place, section.control, known, [name for name, spoken, *_ in lines if spoken == "grpc"])

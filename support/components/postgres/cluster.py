@@ -161,8 +161,10 @@ class Postgres(Workload):
 
     @property
     def leader_address(self) -> str:
-        """The name under which clients reach the leader."""
-        return f"{next(iter(self.entry.services))}.{self.system.namespace}"
+        """The name under which clients reach the leader, with its port where that is another one than the members'."""
+        service, ports = next(iter(self.entry.services.items()))
+        port = "" if self.entry.port in ports else f":{min(ports)}"
+        return f"{service}.{self.system.namespace}{port}"
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
         """See Workload."""

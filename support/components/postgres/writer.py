@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from support.clients.sql import place_of
 from support.components.installation import Installation
 from support.components.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
 from support.components.workloads.workloads import Pod
@@ -16,8 +17,9 @@ def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: 
     """Writes into the suite's own table, on a new connection each time."""
     database = system.database
     account, password = database.entry.account, system.secret(database.entry.account.secret)
-    where = (host, account.user, password, account.database, ledger)
-    return DirectProbe(name, rate, *where, table=database.table, port=database.entry.port)
+    address, port = place_of(host, database.entry.port)
+    where = (address, account.user, password, account.database, ledger)
+    return DirectProbe(name, rate, *where, table=database.table, port=port)
 
 
 def write(system: Installation) -> Traffic:

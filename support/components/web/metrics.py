@@ -37,6 +37,22 @@ def read_text(text: str) -> Reading:
     return found
 
 
+def figures_of(system: Installation, part: str, pod: Pod) -> Mapping[str, float]:
+    """Every figure of an instance by its name, added up over its labels. Raises Unknown when it tells none."""
+    found: Counter[str] = Counter()
+    for line in _page(system, part, pod).splitlines():
+        if match := _LINE.match(line):
+            found[match["name"]] += float(match["value"])  # type: ignore[assignment]
+    return found
+
+
+def _page(system: Installation, part: str, pod: Pod) -> str:
+    answer = system.instance(pod, part).send("GET", "/metrics")
+    if answer.status != 200:
+        raise Unknown(f"the counters of {pod.name} cannot be read: {answer}")
+    return answer.text
+
+
 def labels_of(text: str) -> Mapping[str, str]:
     """The labels of one counter."""
     return dict(_LABEL.findall(text))
@@ -79,23 +95,19 @@ def read_while(system: Installation, part: str, work: Iterable[object]) -> Mappi
     """
     pods = system.parts.ready_pods(part)
     readings: dict[str, list[Reading]] = {pod.name: [] for pod in pods}
-    _read_all(system, pods, readings)
+    _read_all(system, part, pods, readings)
     for _ in work:
-        _read_all(system, pods, readings)
-    _read_all(system, pods, readings)
+        _read_all(system, part, pods, readings)
+    _read_all(system, part, pods, readings)
     now = system.parts.ready_pods(part)
     if {(pod.uid, pod.restarts) for pod in now} != {(pod.uid, pod.restarts) for pod in pods}:
         raise Unknown(f"instances of the {part} came or went while their counters were compared")
     return readings
 
 
-def _read_all(system: Installation, pods: Sequence[Pod], readings: Mapping[str, list[Reading]]) -> None:
+def _read_all(system: Installation, part: str, pods: Sequence[Pod], readings: Mapping[str, list[Reading]]) -> None:
     for pod in pods:
-        for _ in range(_READINGS):
-            answer = system.instance(pod).send("GET", "/metrics")
-            if answer.status != 200:
-                raise Unknown(f"the counters of {pod.name} cannot be read: {answer}")
-            readings[pod.name].append(read_text(answer.text))
+        readings[pod.name] += [read_text(_page(system, part, pod)) for _ in range(_READINGS)]
 
 
 def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from support.components.fault_injection import injector, warm_up
+from support.components.incident import let_happen
 from support.components.installation import Installation
+from support.components.workloads import grpc_health
+from support.components.workloads.grpc_health import SERVING
 from support.components.workloads.workloads import Pod, Workload
 from support.evidence.attach import attach_table
 from support.faults.base import Injection
@@ -59,7 +62,7 @@ def silence(world: World, part: str, seconds: float) -> None:
     pods = workload.ready_pods()
     if not pods:
         raise Unknown(f"no instance of the {part} is ready that could stop answering")
-    injector(world).inject(workload.frozen(pods, seconds), [], pods)
+    let_happen(world, workload.frozen(pods, seconds), pods)
 
 
 def in_service(system: Installation, part: str = "") -> set[str]:
@@ -112,13 +115,22 @@ def _blind_check(system: Installation, pod: Pod) -> list[str]:
 
 
 def demand_all_out(world: World, part: str, limit: float) -> None:
-    """Raises Broken unless no instance of a workload receives requests, `limit` seconds after the failure."""
-    nobody: ComplaintMatcher[set[str]] = without_complaints(
-        "no instance in service",
-        lambda inside: [f"{len(inside)} instances say that they are ready, and receive requests"] if inside else [],
-    )
+    """Raises Broken unless no instance of a workload receives requests, `limit` seconds after the failure.
+
+    Callers over gRPC keep their connections: there each instance must say itself that it does not serve.
+    """
+    nobody: ComplaintMatcher[Collection[str]] = without_complaints("no instance in service", lambda inside: [*inside])
     left, reason = world.incident.left(limit), f"The {part} was not taken out of service within {limit:g} s"
-    world.eventually(lambda _: in_service(world.installation, part), nobody, left, reason, pause=_pause)
+    world.eventually(lambda _: _serving(world.installation, part), nobody, left, reason, pause=_pause)
+
+
+def _serving(system: Installation, part: str) -> Collection[str]:
+    """Why callers still take instances of a workload for good ones, as their Service or they themselves say so."""
+    inside, port = in_service(system, part), system.profile.entry(part).grpc
+    addresses = [f"{pod.ip}:{port}" for pod in system.parts.pods(part) if port and not pod.leaving]
+    said = {one: grpc_health.say(system.observer, one, _ANSWER_S) for one in addresses}
+    still = [f"{len(inside)} instances say that they are ready, and receive requests"] if inside else []
+    return still + [f"the {part} calls itself ready although it is not" for one in said.values() if one == SERVING]
 
 
 def _pause(deadline: Deadline) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
@@ -74,15 +74,15 @@ class Rollout:
         return f"{self.reason}; {', '.join(map(str, self.pods))}"
 
 
-def release(world: World) -> Release:
-    """Rolls out the same application under another version.
+def release(world: World, part: str = "") -> Release:
+    """Rolls out the same application, or another workload, under another version.
 
     Where the scenario speaks of a website, everything that serves it is made anew, from the inside outwards.
     """
     system = world.installation
     if world.subject not in system.profile.web:
-        env = [{"name": system.version_setting, "value": _NEW}]
-        return _roll_out(world, f"version {_NEW}", _changed(system, {"env": env}, {_VERSION_LABEL: _NEW}), _NEW)
+        change = {"env": [{"name": system.version_setting, "value": _NEW}]}
+        return _roll_out(world, f"version {_NEW}", _changed(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part)
     anew = {"metadata": {"annotations": {_RELEASED: system.run}}}
     *first, last = reversed(system.serving)
     for part in first:
@@ -106,16 +106,18 @@ def missing_image(image: str) -> str:
     return f"{repository}@sha256:{'0' * 64}"  # the length of a digest
 
 
-# What can be released, by the words of the features.
-RELEASES: Mapping[str, Callable[[World], Release]] = {
-    "a new version": release,
-    **{f"a version with {defect}": partial(release_defect, defect) for defect in _DEFECTS},
-}
+def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
+    """What can be released, by the words of the features; `parts` are the names of what has instances."""
+    return {
+        "a new version": release,
+        **{f"a new version of the {part}": partial(release, part=part) for part in parts},
+        **{f"a version with {defect}": partial(release_defect, defect) for defect in _DEFECTS},
+    }
 
 
-def _changed(system: Installation, container: Json, labels: Json) -> Json:
-    """How the instances of the application are described otherwise."""
-    name = system.profile.entry(system.application).container
+def _changed(system: Installation, container: Json, labels: Json, part: str = "") -> Json:
+    """How the instances of a workload, of the application unless another is named, are described otherwise."""
+    name = system.profile.entry(part or system.application).container
     return {"metadata": {"labels": labels}, "spec": {"containers": [{"name": name, **container}]}}
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from support.cluster import Cluster, Json, NotFound
 from support.cluster.workloads import instances, not_started, replica_sets, restarted_again
+from support.components.workloads import grpc_health
 from support.faults import history
 from support.faults.base import Fault
 from support.faults.pods import PodDeleted
@@ -252,6 +253,10 @@ class Workload:
 
         `port`: where a caller arrives, if that is not known to be the instance's own.
         """
+        if self.entry.grpc and port != self.entry.port:
+            place, port = f"{ip}:{port or self.entry.grpc}", 0
+            if wrong := grpc_health.trouble(self.system.observer, place, within):
+                return wrong
         if not self.entry.health:
             return ""
         # A proxy's own page is for nobody in particular; under the site's name it would be the application's.

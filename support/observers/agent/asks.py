@@ -1,8 +1,9 @@
-"""One question now: HTTP, SQL, Redis, a TCP connection or a name, with a deadline and the time it took."""
+"""One question now: HTTP, gRPC, SQL, Redis, a TCP connection or a name, with a deadline and the time it took."""
 
 from __future__ import annotations
 
 import asyncio
+import base64
 import json
 import socket
 from collections.abc import Awaitable, Callable, Mapping
@@ -10,10 +11,11 @@ from typing import Any
 
 import psycopg
 
+from . import grpc
 from .resp import Redis, Refused
 from .runs import now
 from .sql import Account, Connection, Late
-from .web import exchange
+from .web import Reply, exchange
 
 Answer = dict[str, Any]
 _CONNECT_SHARE = 0.5  # of the time given to a SQL question may go into connecting
@@ -38,10 +40,21 @@ async def _http(question: Mapping[str, Any], within: float) -> Answer:
         headers.setdefault("content-type", "application/json")
     method = str(question.get("method", "GET"))
     reply = await exchange(str(question["url"]), method, headers, body, within, connect_within=within)
+    return _told(reply, reply.body.decode(errors="replace"))
+
+
+async def _grpc(question: Mapping[str, Any], within: float) -> Answer:
+    """Messages travel in base64, whoever asks has their descriptions; an error is JSON, as over HTTP."""
+    message = base64.b64decode(question["message"])
+    reply = await grpc.call(str(question["url"]), question.get("headers", {}), message, within)
+    return _told(reply, (base64.b64encode(reply.body) if reply.status == 200 else reply.body).decode())
+
+
+def _told(reply: Reply, text: str) -> Answer:
     return {
         "status": reply.status,
         "headers": dict(reply.headers),
-        "text": reply.body.decode(errors="replace"),
+        "text": text,
         "error": reply.error,
         "sent": reply.sent,
     }
@@ -125,6 +138,7 @@ def _state(error: Exception) -> str:
 
 _KINDS: dict[str, Callable[[Mapping[str, Any], float], Awaitable[Answer]]] = {
     "http": _http,
+    "grpc": _grpc,
     "several": _several,
     "sql": _sql,
     "redis": _redis,

@@ -65,7 +65,7 @@ class _Base:
 
 
 class HttpProbe(_Base):
-    """A request with an expected status, and fields or words that must be there. Reading: no answer is a failure."""
+    """A request with an expected status, and what must be there beside it. Reading: no answer is a failure."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec, 5.0)  # seconds; what reads only is answered at once or not at all
@@ -75,6 +75,7 @@ class HttpProbe(_Base):
         self._body = None if spec.get("json") is None else json.dumps(spec["json"]).encode()
         self._statuses: list[int] = list(spec.get("expect_status", [200]))
         self._fields: dict[str, str] = dict(spec.get("expect_fields", {}))
+        self._told: dict[str, str] = dict(spec.get("expect_headers", {}))
         self._words = str(spec.get("expect_words", ""))
         self._sending_s = float(spec.get("sending_s", 0.0))
         if self._body is not None:
@@ -91,7 +92,8 @@ class HttpProbe(_Base):
         if self._words.encode() not in reply.body:
             return Result("fail", f'a page without "{self._words}"', reply.status, instance=instance)
         told = reply.json() if self._fields else {}
-        wrong = [place for place, value in self._fields.items() if str(_at(told, place)) != value]
+        wrong = [name for name, value in self._told.items() if reply.headers.get(name) != value]
+        wrong += [place for place, value in self._fields.items() if str(_at(told, place)) != value]
         if wrong:
             return Result("fail", f"another {', '.join(wrong)} than asked for", reply.status, instance=instance)
         return Result("ok", "", reply.status, instance=instance)

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 
 from support.clients.answers import cause_of
 from support.clients.http import Answer
+from support.components.refusals import Asked
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.hello_dd import api
-from support.systems.hello_dd.asked import Asked
 from support.systems.hello_dd.store import STOCK, store_of
 from support.world import World
 

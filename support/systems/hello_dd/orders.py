@@ -12,12 +12,11 @@ from support.clients.answers import answered, cause_of
 from support.clients.http import Answer, Call
 from support.clients.sql import Row
 from support.components.comparison import Compared, differences
-from support.components.refusals import Attempt, Tried, mistakes_of
+from support.components.refusals import Asked, Attempt, Tried, mistakes_of
 from support.components.sales import ConcurrentSales, PricedSale, Remaining, Sale
 from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.hello_dd import api, books
-from support.systems.hello_dd.asked import Asked
 from support.systems.hello_dd.reasons import only_left
 from support.systems.hello_dd.store import STOCK, Product, store_of
 from support.waiting import Unknown

@@ -11,9 +11,9 @@ from typing import Any
 from support.clients.answers import cause_of
 from support.clients.http import Answer
 from support.components.comparison import differences
+from support.components.refusals import Asked
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.hello_dd import api
-from support.systems.hello_dd.asked import Asked
 from support.systems.hello_dd.store import HelloDD, Product, store_of
 from support.waiting import Unknown
 from support.world import World

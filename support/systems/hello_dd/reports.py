@@ -13,11 +13,11 @@ from support.clients.http import Answer
 from support.clients.sql import Row
 from support.components.calls.disturbed import disturb
 from support.components.comparison import differences
+from support.components.refusals import Asked
 from support.components.workloads.replacement import Busy
 from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.hello_dd import api
-from support.systems.hello_dd.asked import Asked
 from support.systems.hello_dd.store import STOCK, WORKER, Product, store_of
 from support.waiting import SYSTEM_CLOCK, Unknown
 from support.world import World

@@ -12,9 +12,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Doing": list(customers.DOING),
     "Reason": list(reasons.REASONS),
     "Stock": {"pieces": orders.pieces_left},
-    "Seller": {"a customer": orders.enter_mistakes},
-    # How many of those who want the same are served at the same time; 0: all of them.
-    "Timing": {"at the same moment": 0, "one after the other": 1},
+    "Trial": {"a customer tries one sale": orders.enter_mistakes},
     "Opened": pages.OPENED,
     "Shown": list(pages.PARTS),
     "Unusable": pages.NUMBERS,

@@ -24,7 +24,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     # What the shop has confirmed to somebody, and what a step has recorded of it.
     "Thing": {"shop": opening.Opening, "person": people.SignIn, "ring": goods.Adding},
     "Stock": {"rings": selling.rings_left},
-    "Seller": {"the salesperson": refused_sales.enter_mistakes},
+    "Trial": {"the salesperson tries one sale": refused_sales.enter_mistakes},
     # What somebody may try with the goods of others.
     "Attempt": {"read": "read", "sell": "sell", "change the stock of": "adjust"},
     # What the platform administrator does to a shop.
@@ -41,5 +41,6 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     # What a piece of jewellery belongs to, in the shop's own words.
     "Property": {"branch": "branch", "category": "category", "branch and category": "both"},
     "Reason": list(reasons.REASONS),
+    "Pretence": {"tries to use the shop as its owner": authentication.pretend},
     "Credentials": authentication.PRETENCES,
 }

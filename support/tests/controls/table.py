@@ -21,12 +21,12 @@ from support.tests.controls import (
     table_journey,
     table_leadership,
     table_lookups,
-    table_network,
     table_platform,
     table_recovery,
     table_refusals,
     table_releases,
     table_sign_in,
+    table_svetu,
 )
 from support.tests.controls.control import Control, case
 
@@ -41,8 +41,8 @@ CONTROLS: dict[str, Control] = {
     **table_isolation.CONTROLS,
     **table_leadership.CONTROLS,
     **table_lookups.CONTROLS,
-    **table_network.CONTROLS,
     **table_platform.CONTROLS,
+    **table_svetu.CONTROLS,
     "parked basket": case("basket", "durability.find_on_master", index=1),
     "copies of a sale": case("copies", "selling.copies_of"),
     "followers": case("read-only followers", "replication_at_rest.try_to_write_to_followers"),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from support.components.calls.pauses import Tries
 from support.components.web.request_logs import CustomerRequests
 from support.tests.components.test_calls import CALL, LOOK, PAGE, trace
 from support.tests.controls.control import Control, Later, fake, looked_at
@@ -23,5 +24,8 @@ CONTROLS: dict[str, Control] = {
     "number of calls": looked_at("counted.proxy_of", _called(2), _called(3), _ASKED),
     "number of calls a little later": looked_at("counted.proxy_of", _called(1), _called(1, later=1), _ASKED),
     "service that is left alone": looked_at("counted.proxy_of", _called(0), _called(1), _ASKED),
+    "tries of a failing service": looked_at(
+        "calls/pauses.look", Tries([30.5, 30.1], 50), Tries([], 900), **{"incident.left": 0.05}
+    ),
     "trace of a request": looked_at("traces.find_spans", trace(PAGE, CALL, LOOK), trace(PAGE, CALL), _ASKED),
 }

@@ -8,6 +8,7 @@ from typing import Any
 from support.clients.http import Answer
 from support.components.incident import Judged
 from support.components.postgres.ledger import ReadBack
+from support.components.web.endurance import Endurance
 from support.components.web.entrances import Visits
 from support.components.workloads.replacement import Taken
 from support.observers.verdicts import Verdict
@@ -62,6 +63,7 @@ def visited(status: int = 200, seconds: float = 0.1) -> Visits:
 
 
 CONTROLS: dict[str, Control] = {
+    "memory of each part": thing(Endurance({"a": 60e6}, {"a": 63e6}), Endurance({"a": 60e6}, {"a": 90e6})),  # bytes
     "page through every entrance": thing(visited(), visited(status=503)),
     "speed of every entrance": thing(visited(), visited(seconds=2.5)),
     "interruption of a website": interrupted(),

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from support.components.refusals import Asked
 from support.components.served import Waits
 from support.components.web.logs import ContainerLog, LoggedDay, LoggedRequest
 from support.components.web.request_logs import RequestLogs
-from support.systems.hello_dd.asked import Asked
 from support.systems.hello_dd.busy_day import FORMAT
 from support.systems.hello_dd.reports import Report
 from support.tests.controls.control import Control, fake, looked_at, thing

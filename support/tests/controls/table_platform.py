@@ -1,16 +1,19 @@
-"""Controls of the parts of a system, of their restarts, addresses and disks."""
+"""Controls of the parts of a system: their restarts, addresses and disks, and the ways that must be closed."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from support.components.installation import Versions
+from support.components.network_policies import ConnectionAttempts
 from support.components.readiness import InternalAddresses, Readiness
 from support.components.volumes import Claims, DataFolder
 from support.components.web.request_logs import CustomerRequests
 from support.components.workloads.restarts import End
 from support.tests.components.test_quiet import KILLED, LIFE, lives
 from support.tests.components.test_shop_budget import CLAIM, USER
+from support.tests.components.test_shop_fences import OK as CONNECTED
+from support.tests.components.test_shop_fences import OUTSIDER, SILENT, attempt
 from support.tests.components.test_shop_views import ADDRESS, STATE
 from support.tests.controls.control import Control, Later, looked_at, thing
 from support.tests.jewelry_shop.test_shop_matchers import CASES, OK
@@ -19,8 +22,11 @@ _ELSEWHERE = replace(USER, folders=[DataFolder("/tmp/pg", "/")])
 _HALTED = replace(STATE, pods=[], desired=0)
 _ASKED = CustomerRequests([OK])
 _KNOWN, _UNKNOWN = CASES["known"]().good, CASES["known"]().bad[1][0]
+_CLOSED = [attempt(SILENT, caller=OUTSIDER), attempt(SILENT, part="supervisor")]
+_OPEN = attempt(CONNECTED, caller=OUTSIDER, part="database")
 
 CONTROLS: dict[str, Control] = {
+    "blocked attempts": thing(ConnectionAttempts(_CLOSED), ConnectionAttempts([*_CLOSED, _OPEN])),
     "parts": looked_at("readiness.observer_of", lambda _: [STATE], lambda _: [_HALTED], Readiness([STATE], 0)),
     "crashes": thing(lives(LIFE), lives(replace(LIFE, last=End("OOMKilled", 137, KILLED.at)))),
     "restarts": looked_at(

@@ -329,7 +329,7 @@ def test_too_few_requests_are_unknown() -> None:
     with pytest.raises(Unknown, match="nobody asked"):
         served.were_never_all_refused_for(1.0).matches(replace(SERVED, gap=1.2, pause=0.3))
     with pytest.raises(Unknown, match="not 99 %"):
-        served.were_served_within(99, 2)
+        served.were_served_within(99, 2).matches(SERVED)
 
 
 def test_a_day_that_is_good_but_late_is_broken() -> None:

@@ -14,10 +14,11 @@ from support.components.workloads.workloads import Pod
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.jewelry_shop.api import Body, OpenShop, Person, Session, Visitor, order
 from support.systems.jewelry_shop.reasons import SALE, SIGN_IN
-from support.systems.jewelry_shop.shop import JewelryShop
+from support.systems.jewelry_shop.shop import JewelryShop, shop_of
 from support.systems.jewelry_shop.store import Store
 from support.systems.jewelry_shop.tenants.row_snapshot import watch
 from support.waiting import Unknown
+from support.world import World
 
 _TWO = 2  # instances at least: with one there is nobody else to honour a sign-in
 _CULPRIT = "a refused call"  # which may leave nothing, not even the time of a sign-in
@@ -114,9 +115,9 @@ def _as(shop: OpenShop, password: str) -> Body:
 PRETENCES = (*_CREDENTIALS, *jwt.FORGERIES)
 
 
-def pretend(system: JewelryShop, store: Store, what: str) -> Attempt:
-    """Signs in with wrong credentials, or uses the shop with a sign-in that is not genuine."""
-    return (sign_in_with if what in _CREDENTIALS else come_with)(system, store, what)
+def pretend(world: World, what: str) -> Attempt:
+    """Signs in with wrong credentials, or uses the scenario's shop with a sign-in that is not genuine."""
+    return (sign_in_with if what in _CREDENTIALS else come_with)(shop_of(world), world.things.get(Store), what)
 
 
 def sign_in_with(system: JewelryShop, store: Store, what: str) -> Attempt:

@@ -38,3 +38,12 @@ Feature: Every sentence about calls between services can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The tries of a failing service
+    Given a shop whose "tries of a failing service" is "<state>"
+    Then the listings service is tried again every 30 seconds until it works
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

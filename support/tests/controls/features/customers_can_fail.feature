@@ -119,3 +119,12 @@ Feature: Every sentence about customers can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The memory of each part
+    Given a shop whose "memory of each part" is "<state>"
+    Then no part needs more and more memory
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -1,0 +1,46 @@
+Feature: Data consistency
+
+  Monolith and listings service each have a database of their own, and what is published
+  in one is copied to the other. If the two differ, a customer sees an old price or a
+  listing that was sold long ago, depending on who happens to answer.
+
+  Rule: As long as the roll-out is switched on, both sides hold the same listings
+
+    @SV-402 @smoke @critical
+    Scenario: What is published with the monolith is in the listings service, too
+      When 5 ordinary customers publish a listing one after the other
+      Then monolith and listings service hold the same listings within 5 seconds
+
+    @SV-301 @SV-402 @critical @disruptive
+    Scenario: While the roll-out is switched off nothing leaves the monolith, and afterwards everything is copied
+      Given the roll-out is switched off
+      When 5 ordinary customers publish a listing one after the other
+      And 20 ordinary customers publish, open, search for, change and remove a listing one after the other
+      Then everybody is served by the monolith
+      And for 5 seconds nothing is copied
+      When the roll-out is switched on at 100 %
+      Then monolith and listings service hold the same listings within 30 seconds
+
+    @SV-403
+    Scenario: Every listing has the same pictures in the same order on both sides
+      When 15 members of staff change a listing with pictures one after the other
+      Then monolith and listings service hold the same listings within 5 seconds
+
+    @SV-405
+    Scenario: No picture and no attribute is there without its listing
+      When the databases are looked up
+      Then they are exactly as agreed
+
+  Rule: Changes made during an outage are copied afterwards, each exactly once
+
+    @SV-411 @disruptive
+    Scenario Outline: Nothing that is changed while the <part> is away is lost
+      When every instance of the <part> is stopped for 20 seconds
+      And 5 ordinary customers publish, open, search for, change and remove a listing one after the other
+      And 5 ordinary customers publish a listing one after the other
+      Then monolith and listings service hold the same listings within 30 seconds after the failure has ended
+
+      Examples: What is stopped
+        | part              |
+        | copier            |
+        | listings database |

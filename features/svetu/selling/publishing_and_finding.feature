@@ -1,0 +1,70 @@
+Feature: Publishing and finding listings
+
+  A seller who has published a lamp expects buyers to find it at once, whoever answers
+  them. A listing that nobody finds is not sold, and one that was removed and is still
+  found costs the seller a refund. A direct caller asks the listings service itself.
+
+  Rule: Everybody gets the listing that was asked for
+
+    @SV-201 @critical
+    Scenario: The listings service carries out every operation
+      When a direct caller publishes, opens, searches for, changes and removes a listing
+      Then everybody gets the right listing
+      When a direct caller publishes a listing
+      Then the database has the listing exactly as confirmed
+
+    @SV-201
+    Scenario Outline: When <somebody> asks for an unknown listing, the answer is that it does not exist
+      When <somebody> opens an unknown listing
+      Then it is refused because there is no such listing
+
+      Examples: People
+        | somebody             |
+        | an ordinary customer |
+        | an invited customer  |
+        | a direct caller      |
+
+    @SV-206 @critical
+    Scenario: Fifty readers at the same moment each get their own listing
+      When 50 direct callers open a listing at the same moment
+      Then everybody gets the right listing
+
+    @SV-404 @needs.own.search_index
+    Scenario: Search finds every listing that is for sale, and none that was removed
+      When 3 invited customers remove a listing one after the other
+      And 20 direct callers search for a listing one after the other
+      Then everybody gets the right listing
+      And monolith and listings service hold the same listings within 5 seconds
+
+  Rule: A new, changed or removed listing looks the same everywhere within five seconds
+
+    @SV-406 @critical
+    Scenario Outline: A listing that <somebody> <does> is the same everywhere
+      When <somebody> <does> a listing
+      Then the database has the listing exactly as confirmed
+      And monolith and listings service hold the same listings within 5 seconds
+
+      @smoke
+      Examples: New listings
+        | somebody            | does      |
+        | an invited customer | publishes |
+
+      Examples: Other changes
+        | somebody             | does      |
+        | an ordinary customer | publishes |
+        | an ordinary customer | changes   |
+        | an ordinary customer | removes   |
+        | an invited customer  | changes   |
+        | an invited customer  | removes   |
+
+    @SV-201 @SV-406
+    Scenario: A listing with a mistake is refused on both sides, and nothing of it is stored
+      When a seller publishes one listing for each of these mistakes:
+        | mistake               |
+        | no title              |
+        | a title of one letter |
+        | a price of zero       |
+        | a price below zero    |
+        | an unknown category   |
+      Then it is refused because it contains a mistake
+      And nothing stored has changed

@@ -1,0 +1,36 @@
+Feature: Sign-in and ownership
+
+  Only the seller may change a listing, whichever side answers. A stranger who can set the
+  price of somebody else's car to one dinar costs the marketplace its good name.
+
+  Rule: Customers change only their own listings
+
+    @SV-203 @critical @disruptive @needs.fault_proxy
+    Scenario: The listings service knows which customer is signed in
+      Given calls to the listings service can be disturbed
+      When an invited customer publishes a listing
+      Then the listings service knows the customer by the customer's own sign-in
+      And the database has the listing exactly as confirmed
+
+    @SV-203 @smoke @critical
+    Scenario: Nobody can change a listing with the sign-in of another customer
+      When somebody tries to change the listing of a seller with the sign-in of another customer
+      Then it is refused because only the seller may change it
+      And nothing stored has changed
+
+  Rule: Without a genuine sign-in nothing can be changed
+
+    @SV-203 @SV-204 @critical
+    Scenario Outline: Nobody can change a listing with <something>
+      When somebody tries to change the listing of a seller with <something>
+      Then it is refused because nobody is signed in
+      And nothing stored has changed
+
+      Examples: No genuine sign-in
+        | something                     |
+        | no sign-in                    |
+        | a forged sign-in              |
+        | a sign-in without a signature |
+        | an altered sign-in            |
+        | an expired sign-in            |
+        | a sign-in of another issuer   |

@@ -1,0 +1,47 @@
+"""The roll-out of the marketplace: which share of its customers is moved to the listings service."""
+
+from __future__ import annotations
+
+from support.expect import expect
+from support.running.grammar import given, then, when
+from support.systems.svetu import rollout
+from support.world import BehaveContext
+
+
+@given("the roll-out is {stage:Stage}")
+@when("the roll-out is {stage:Stage}")
+def roll_out_is_set(context: BehaveContext, stage: tuple[str, str]) -> None:
+    """Its main switch, and the share of customers whom the listings service is to serve."""
+    rollout.set_stage(context.world, stage)
+
+
+@when("{number:Count} ordinary customers come after each of these changes of the roll-out:")
+def customers_come_after_changes(context: BehaveContext, number: int) -> None:
+    """The same ones each time, with a restart of the monolith before they come."""
+    context.world.things.put(rollout.grow(context.world, number, context.table))
+
+
+@then("the monolith serves everybody each time")
+def monolith_serves_everybody(context: BehaveContext) -> None:
+    """The listings service has neither answered anybody nor got a request."""
+    expect(context.world.things.get(rollout.Steps), rollout.move_nobody(), "Customers were moved who must not be")
+
+
+@then("its log names each mistyped share")
+def log_names_mistaken_shares(context: BehaveContext) -> None:
+    """The operator can see what was wrong."""
+    expect(context.world.things.get(rollout.Steps), rollout.are_refused(), "A mistyped share is not reported")
+
+
+@then("the announced share of them is moved each time")
+def announced_share_is_moved(context: BehaveContext) -> None:
+    """Nobody at 0 %, everybody at 100 %, and nearly as many as announced in between."""
+    matcher = rollout.move_the_announced_share()
+    expect(context.world.things.get(rollout.Steps), matcher, "Another share of the customers was moved than announced")
+
+
+@then("whoever was moved stays moved, although the monolith is restarted each time")
+def whoever_was_moved_stays(context: BehaveContext) -> None:
+    """Nobody goes back while the share grows."""
+    matcher = rollout.keep_who_was_moved()
+    expect(context.world.things.get(rollout.Steps), matcher, "Customers went back although the roll-out was growing")

@@ -1,0 +1,78 @@
+"""The marketplace: whom each side serves, and listings that both sides must have."""
+
+from __future__ import annotations
+
+from support.expect import expect
+from support.running.grammar import then, when
+from support.running.vocabulary import Duration
+from support.systems.svetu import instep, signed_in, told, visits
+from support.systems.svetu.market import market_of
+from support.world import BehaveContext
+
+
+@when("{who:Who} {deed:Deed}")
+def somebody_does(context: BehaveContext, who: str, deed: str) -> None:
+    """With a listing of his own, or with any of those that are for sale."""
+    people = market_of(context.world).people(who, 1)
+    context.world.things.put(visits.come(context.world, people, deed))
+
+
+@when("{number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
+def people_do(context: BehaveContext, number: int, people: str, deeds: str, at_once: int) -> None:
+    """Each with a listing of their own, or with another one of those that are for sale."""
+    everybody = market_of(context.world).people(people, number)
+    context.world.things.put(visits.come(context.world, everybody, deeds, at_once))
+
+
+@when("the same person tries again")
+def same_person_tries_again(context: BehaveContext) -> None:
+    """As people do who were not told whether it was done."""
+    context.world.things.put(visits.again(context.world))
+
+
+@when("people of every kind open listings")
+def people_of_every_kind_come(context: BehaveContext) -> None:
+    """Ordinary and invited customers and members of staff, as many of each; the monolith's counters are read."""
+    context.world.things.put(told.come_all(context.world))
+
+
+@then("everybody is served by the {side:Part}")
+def everybody_is_served_by(context: BehaveContext, side: str) -> None:
+    """By what the answers say, and by the log of the listings service."""
+    visits.demand_side(context.world, side)
+
+
+@then("everybody gets the right listing")
+def everybody_gets_the_right_listing(context: BehaveContext) -> None:
+    """Whoever has answered: the listing that was asked for, as it is stored."""
+    expect(context.world.things.get(visits.Visits), visits.are_right(), "Somebody did not get the right listing")
+
+
+@then("the log tells who answered each request, and why")
+def logs_say_who_answered(context: BehaveContext) -> None:
+    """For each request the side that has really answered it, and the rule that decided."""
+    told.demand_true(context.world)
+
+
+@then("the listings service knows the customer by the customer's own sign-in")
+def sign_in_arrives(context: BehaveContext) -> None:
+    """The monolith passes it on unchanged."""
+    signed_in.demand_passed_on(context.world)
+
+
+@then("monolith and listings service hold the same listings within {limit:Duration}")
+def both_hold_the_same(context: BehaveContext, limit: Duration) -> None:
+    """Every listing with all its content and pictures; and everybody finds what is for sale, and no more."""
+    instep.demand_same(context.world, limit)
+
+
+@then("monolith and listings service hold the same listings within {limit:Duration} after the failure has ended")
+def both_hold_the_same_again(context: BehaveContext, limit: Duration) -> None:
+    """Nothing that was changed meanwhile is lost, and nothing is there twice."""
+    instep.demand_same(context.world, limit, after_failure=True)
+
+
+@then("for {span:Duration} nothing is copied")
+def nothing_is_copied(context: BehaveContext, span: Duration) -> None:
+    """No new listing leaves the monolith."""
+    instep.demand_nothing_copied(context.world, span)

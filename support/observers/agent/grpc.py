@@ -1,0 +1,102 @@
+"""gRPC by way of h2: one call with one message there and one back, on a new connection, in the words of HTTP."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Mapping
+from urllib.parse import unquote, urlsplit
+
+from h2.config import H2Configuration
+from h2.connection import H2Connection
+from h2.events import ConnectionTerminated, DataReceived, ResponseReceived, StreamEnded, StreamReset, TrailersReceived
+from h2.exceptions import ProtocolError
+
+from .web import Reply
+
+_PREFIX = 5  # bytes before each message: whether it is compressed, and its length
+_PIECE = 64 * 1024  # bytes that are read at once
+# Each code by its number, with the HTTP status that stands for it (google.rpc.Code).
+_CODES = (
+    ("OK", 200),
+    ("CANCELLED", 499),
+    ("UNKNOWN", 500),
+    ("INVALID_ARGUMENT", 400),
+    ("DEADLINE_EXCEEDED", 504),
+    ("NOT_FOUND", 404),
+    ("ALREADY_EXISTS", 409),
+    ("PERMISSION_DENIED", 403),
+    ("RESOURCE_EXHAUSTED", 429),
+    ("FAILED_PRECONDITION", 400),
+    ("ABORTED", 409),
+    ("OUT_OF_RANGE", 400),
+    ("UNIMPLEMENTED", 501),
+    ("INTERNAL", 500),
+    ("UNAVAILABLE", 503),
+    ("DATA_LOSS", 500),
+    ("UNAUTHENTICATED", 401),
+)
+
+
+async def call(url: str, metadata: Mapping[str, str], message: bytes, within: float) -> Reply:
+    """One call; the path of the URL names the method. Never raises for what the network or the other side does.
+
+    The reply has the message as its body, or an error as JSON, and all metadata that came back as headers.
+    """
+    parts = urlsplit(url)
+    sent = False
+    try:
+        async with asyncio.timeout(within):
+            reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
+            try:
+                line = H2Connection(H2Configuration(header_encoding="utf-8"))
+                line.initiate_connection()
+                _ask(line, parts.netloc, parts.path, metadata, message, within)
+                writer.write(line.data_to_send())
+                sent = True
+                return _reply(*await _answer(line, reader, writer))
+            finally:
+                writer.transport.abort()
+    except (OSError, EOFError, ProtocolError, TimeoutError) as error:
+        why = "time is over" if isinstance(error, TimeoutError) and not error.args else f"{error}"
+        return Reply(0, sent=sent, error=f"{'no answer' if sent else 'not connected'}: {why}")
+
+
+def _ask(line: H2Connection, host: str, path: str, metadata: Mapping[str, str], message: bytes, within: float) -> None:
+    head = {":method": "POST", ":scheme": "http", ":authority": host, ":path": path, "te": "trailers"}
+    head |= {"content-type": "application/grpc", "grpc-timeout": f"{within * 1000:.0f}m"}  # milliseconds
+    head |= {name.lower(): value for name, value in metadata.items() if name.lower() != "host"}
+    line.send_headers(1, list(head.items()))
+    line.send_data(1, b"\0" + len(message).to_bytes(_PREFIX - 1) + message, end_stream=True)
+
+
+async def _answer(
+    line: H2Connection, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
+) -> tuple[dict[str, str], bytes]:
+    """All metadata, and the message. Raises EOFError when the line is cut before the end."""
+    told: dict[str, str] = {}
+    body = b""
+    while piece := await reader.read(_PIECE):
+        for event in line.receive_data(piece):
+            if isinstance(event, ResponseReceived | TrailersReceived):
+                told |= {str(name): str(value) for name, value in event.headers or ()}
+            elif isinstance(event, DataReceived):
+                body += event.data or b""
+                line.acknowledge_received_data(event.flow_controlled_length or 0, 1)
+            elif isinstance(event, StreamEnded):
+                return told, body[_PREFIX:]
+            elif isinstance(event, StreamReset | ConnectionTerminated):
+                raise EOFError(f"the call was broken off ({event.error_code})")
+        writer.write(line.data_to_send())
+    raise EOFError("the line was cut")
+
+
+def _reply(told: Mapping[str, str], message: bytes) -> Reply:
+    number = told.get("grpc-status", "")
+    if not number.isdigit() or int(number) >= len(_CODES):
+        return Reply(0, told, error=f"no gRPC answer: {told.get(':status')} {told.get('content-type')}")
+    code, status = _CODES[int(number)]
+    if status != 200:
+        error = {"code": code, "message": unquote(told.get("grpc-message", ""))}
+        message = json.dumps({"error": error}).encode()
+    return Reply(status, told, message)

@@ -1,0 +1,79 @@
+"""A gRPC service answers in the words of HTTP, through the observer's own way of asking."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import grpc
+import pytest
+
+from support.clients.answers import cause_of
+from support.clients.grpc import GrpcService
+from support.clients.http import Call
+from support.components.workloads import grpc_health
+from support.observers.agent.asks import ask
+from support.observers.observer import Observer
+from support.systems.svetu import api
+
+
+class Here(Observer):
+    """Asks from this machine."""
+
+    def __init__(self) -> None:
+        """Needs no cluster."""
+
+    def _agent(self, node: str | None) -> Any:
+        return self
+
+    def call(self, _: str, __: str, body: Any, ___: float) -> Any:
+        return asyncio.run(ask(body))
+
+
+class Listings(grpc.GenericRpcHandler):
+    """Has one listing, 5; its messages are written by hand, so that the suite's own are tried."""
+
+    def service(self, handler_call_details: Any) -> Any:
+        method = handler_call_details.method
+        if method.startswith("/grpc.health."):  # says SERVING of whatever it is asked
+            return grpc.unary_unary_rpc_method_handler(lambda *_: b"\x08\x01")
+        return grpc.unary_unary_rpc_method_handler(self._get) if method.endswith("/GetListing") else None
+
+    def _get(self, message: bytes, context: Any) -> bytes:
+        context.send_initial_metadata((("x-request-id", dict(context.invocation_metadata())["x-request-id"]),))
+        if message != b"\x08\x05":  # field 1, 5
+            context.abort(grpc.StatusCode.NOT_FOUND, "There is no such listing.")
+        return b"\x0a\x08\x08\x05\x2a\x04Lamp"  # a listing with its number and title
+
+
+@pytest.fixture(scope="module")
+def address() -> Iterator[str]:
+    served = grpc.server(ThreadPoolExecutor(2))
+    served.add_generic_rpc_handlers((Listings(),))
+    port = served.add_insecure_port("127.0.0.1:0")
+    served.start()
+    yield f"127.0.0.1:{port}"
+    served.stop(0)
+
+
+def calls(*numbers: int) -> Sequence[Call]:
+    return [Call("", "GetListing", {"id": one}) for one in numbers]
+
+
+def test_answers_are_those_of_a_website(address: str) -> None:
+    service = GrpcService(Here(), f"http://{address}", api.DESCRIPTIONS, api.SERVICE, "run")
+    found, missing = service.send_all(calls(5, 6))
+    assert (found.status, found.told("listing.title"), found.told("listing.price")) == (200, "Lamp", 0.0)
+    assert found.request_id == found.sent_id
+    assert missing.status == 404
+    assert cause_of(missing) == 'NOT_FOUND (customers read "There is no such listing.")'
+    nobody = GrpcService(Here(), "http://127.0.0.1:9", api.DESCRIPTIONS, api.SERVICE, "run")
+    assert "not connected" in nobody.ask(calls(5)[0]).error
+
+
+def test_whoever_calls_everything_ready_is_not_believed(address: str) -> None:
+    assert grpc_health.say(Here(), address, 5) == "SERVING"
+    assert "calls itself ready although it is not" in grpc_health.trouble(Here(), address, 5)
+    assert "not connected" in grpc_health.trouble(Here(), "127.0.0.1:9", 5)

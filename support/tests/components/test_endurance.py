@@ -1,0 +1,128 @@
+"""Long use, groups of customers that are judged alone, other settings, and the tables of databases."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import pytest
+
+from support.clients.sql import place_of
+from support.components import served
+from support.components.calls import pauses
+from support.components.calls.proxy import CallProxy
+from support.components.configuration import changed
+from support.components.postgres import tables
+from support.components.web.endurance import Endurance, needs_no_more
+from support.faults.base import Injection
+from support.faults.processes import Place
+from support.faults.releases import Released
+from support.tests.controls.control import fake
+from support.tests.controls.customers import FAULT, attempts, customers
+from support.waiting import Unknown, mismatch
+
+MEGABYTE = 2**20
+
+
+def memory(early: float, late: float) -> Endurance:
+    return Endurance({"a": early * MEGABYTE}, {"a": late * MEGABYTE})
+
+
+def test_memory_may_grow_a_little_and_not_more() -> None:
+    assert needs_no_more().matches(memory(60, 67))
+    assert needs_no_more().matches(memory(200, 219))
+    assert "a needs more memory with every request: 60 MB, then 90 MB" in mismatch(needs_no_more(), memory(60, 90))
+    assert "a did not live to the end" in mismatch(needs_no_more(), Endurance({"a": 1.0}, {"b": 1.0}))
+    with pytest.raises(Unknown, match="no instance tells"):
+        needs_no_more().matches(Endurance({}, {}))
+
+
+def test_no_group_of_customers_hides_another() -> None:
+    """Ten customers of one group are turned away, and nobody of the other."""
+    found = [*attempts("old-open"), *attempts("new-open", 1.0)]
+    traffic: Any = customers(found)
+    traffic.groups = {"old-open": "old", "new-open": "new"}
+    seen = served._served(traffic, found, FAULT, 150, ())
+    told = mismatch(served.turned_away_at_most(0.1), seen)
+    assert "new customers: 10 of 900 requests failed" in told
+    assert "old customers" not in told
+    assert served.were_served_within(99, 0.1).matches(seen)
+    assert "old customers: 100 % of the requests took up to 0.05 s" in mismatch(
+        served.were_served_within(100, 0.01, "old"), seen
+    )
+    with pytest.raises(Unknown, match="nobody knows who the invited customers are"):
+        served.were_served_within(100, 1, "invited").matches(seen)
+
+
+def proxy(*lines: Mapping[str, object]) -> Any:
+    """One in front of a service that speaks gRPC."""
+    return CallProxy(fake(), Place("shop", "proxy-0", "proxy"), 9999, {"stock": "stock"}, ["stock"])
+
+
+def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
+    assert proxy().disturbance("stock", "kind=status,arg=503,count=2", 20).plan == "kind=status,arg=14,count=2"
+    assert proxy().disturbance("stock", "kind=latency,arg=350", 20).plan == "kind=latency,arg=350"
+    with pytest.raises(Unknown, match="called over gRPC"):
+        proxy().disturbance("stock", "kind=cut", 20)
+
+
+def test_pauses_of_a_failing_service_are_read_from_its_calls(monkeypatch: pytest.MonkeyPatch) -> None:
+    seconds = [0.0, 1.0, 1.1, 31.5, 62.0, *(62.1 + one / 10 for one in range(30))]
+    calls = [{"start_ms": one * 1000, "fault": "f1" if 1 <= one < 40 else ""} for one in seconds]
+    monkeypatch.setattr(pauses, "proxy_of", lambda _: fake(calls=lambda _: calls))
+    tries = pauses.look(fake(installation=fake()), "stock", 30)
+    assert [round(one, 1) for one in tries.pauses] == [30.4, 30.5]
+    assert pauses.are_kept(30).matches(tries)
+    for wrong, since in (([], 900), ([30.4], 50), ([30.4, 35], 50), ([31, 31], 1)):
+        assert not pauses.are_kept(30).matches(pauses.Tries(wrong, since))
+
+
+def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: pytest.MonkeyPatch) -> None:
+    open_: list[Injection] = []
+    patched: list[Any] = []
+
+    def inject(fault: Released, _: Any, __: Any) -> None:
+        open_.append(Injection(fault, "", "", "", "", "", ""))
+
+    monkeypatch.setattr(changed, "injector", lambda _: fake(open=open_, inject=inject))
+    monkeypatch.setattr(changed, "look_at", lambda *_: fake(body={}, pods=[]))
+    monkeypatch.setattr(changed, "rolled_out", lambda _: True)
+    system = fake(
+        profile=fake(entry=lambda _: fake(name="till", container="till")),
+        namespace="shop",
+        unserved=list,
+        cluster=fake(patch=lambda *asked, **_: patched.append(asked[2])),
+    )
+    world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))
+    changed.change(world, "till", {"SHARE": "10"}, "a tenth")
+    changed.change(world, "till", {"SHARE": "25"}, "a quarter")
+    ((fault,),) = [[one.fault for one in open_]]
+    assert isinstance(fault, Released)
+    assert fault.what == "a quarter"
+    (container,) = patched[0]["spec"]["template"]["spec"]["containers"]
+    assert container["env"] == [{"name": "SHARE", "value": "25"}]
+
+
+AGREED = {"sales": "", "lines": "sales"}
+
+
+@pytest.mark.parametrize(
+    ("rows", "lost", "words"),
+    [
+        ({"sales": None, "lines": "sale_id"}, 0, ""),
+        ({"sales": None}, 0, "the schema of the orders is incomplete: lines missing"),
+        ({"sales": None, "lines": None}, 0, "the schema of the orders is incomplete: it accepts lines without sales"),
+        ({"sales": None, "lines": "sale_id"}, 3, "3 lines in the orders are without sales"),
+    ],
+)
+def test_a_database_must_have_its_tables_and_what_ties_them_together(rows: Any, lost: int, words: str) -> None:
+    told = [{"name": name, "key": key, "others": 1} for name, key in rows.items()]
+    sql = fake(ask=lambda *_: told, value=lambda *_: lost)
+    database: Any = fake(name="orders", entry=fake(tables=AGREED), leader_address="x", sql=sql)
+    assert "; ".join(tables.differences(database)) == words
+
+
+def test_a_service_may_publish_another_port_than_its_members_have() -> None:
+    assert place_of("orders.shop:5433", 5432) == ("orders.shop", 5433)
+    assert place_of("10.0.0.1", 5432) == ("10.0.0.1", 5432)
+    assert place_of("fd00::1", 5432) == ("fd00::1", 5432)

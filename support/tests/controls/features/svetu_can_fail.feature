@@ -1,0 +1,103 @@
+Feature: Sentences about the marketplace can fail
+
+  A fake marketplace serves customers on the wrong side, loses listings between its two
+  stores, or moves people whom nobody wanted to move.
+
+  Scenario Outline: The side that serves
+    Given a shop whose "side that serves" is "<state>"
+    Then everybody is served by the listings service
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The listing that was meant
+    Given a shop whose "listing that was meant" is "<state>"
+    Then everybody gets the right listing
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The log of each request
+    Given a shop whose "log of each request" is "<state>"
+    Then the log tells who answered each request, and why
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The sign-in on its way
+    Given a shop whose "sign-in on its way" is "<state>"
+    Then the listings service knows the customer by the customer's own sign-in
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The two stores
+    Given a shop whose "two stores" is "<state>"
+    Then monolith and listings service hold the same listings within 5 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The two stores after a failure
+    Given a shop whose "two stores after a failure" is "<state>"
+    Then monolith and listings service hold the same listings within 30 seconds after the failure has ended
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The roll-out that is off
+    Given a shop whose "roll-out that is off" is "<state>"
+    Then for 1 second nothing is copied
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The changes that move nobody
+    Given a shop whose "changes that move nobody" is "<state>"
+    Then the monolith serves everybody each time
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The mistyped shares in the log
+    Given a shop whose "mistyped shares in the log" is "<state>"
+    Then its log names each mistyped share
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The growing roll-out
+    Given a shop whose "growing roll-out" is "<state>"
+    Then the announced share of them is moved each time
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The customers who were moved
+    Given a shop whose "customers who were moved" is "<state>"
+    Then whoever was moved stays moved, although the monolith is restarted each time
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -1,0 +1,47 @@
+"""Controls of the marketplace: whom each side serves, two stores in step, and the roll-out."""
+
+from __future__ import annotations
+
+from support.tests.controls.control import Control, fake, looked_at, thing
+from support.tests.svetu.test_market_promises import (
+    APART,
+    BACK,
+    BY_MONOLITH,
+    GROWING,
+    NOBODY,
+    OTHERS,
+    RIGHT,
+    SAME,
+    logged,
+    step,
+    steps,
+)
+
+_MARKET = {"svetu/instep.market_of": fake(stored=lambda *_: [], made={})}
+_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={})
+_TOKEN = "token"
+# The first digits of the digest of "Bearer token".
+_SEEN = {"request_id": "r1", "token": "b22ac30e61f624d5"}
+
+
+CONTROLS: dict[str, Control] = {
+    "side that serves": thing(RIGHT, BY_MONOLITH, **{"request_numbers.demand_logged": None}),
+    "listing that was meant": thing(RIGHT, OTHERS),
+    "log of each request": looked_at("svetu/told.read", logged(), logged(reason="rollout_percent")),
+    "sign-in on its way": looked_at(
+        "svetu/signed_in.proxy_of",
+        fake(calls=lambda _: [_SEEN]),
+        fake(calls=lambda _: [_SEEN | {"token": "-"}]),
+        RIGHT,
+        **{"svetu/signed_in.market_of": fake(sign_in=lambda _: _TOKEN)},
+    ),
+    "two stores": looked_at("svetu/instep.look", SAME, APART, **_MARKET),
+    "two stores after a failure": looked_at(
+        "svetu/instep.look", SAME, APART, **_MARKET, **{"svetu/instep.end_failures": None}
+    ),
+    "roll-out that is off": looked_at("svetu/instep.market_of", _MARKET["svetu/instep.market_of"], _HAS_LEFT),
+    "changes that move nobody": thing(NOBODY, GROWING),
+    "mistyped shares in the log": thing(NOBODY, steps(step("invalid", 0))),
+    "growing roll-out": thing(GROWING, steps(step("10", 7))),
+    "customers who were moved": thing(GROWING, BACK),
+}
