@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -37,6 +37,7 @@ class Part:
     name: str
     promises: tuple[str, ...]
     how: str = ""  # what is done otherwise than the document says
+    tag: str = ""  # by which its scenarios are run alone
 
 
 @cache
@@ -63,14 +64,22 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
 
 
 def document(folder: Path | None = None) -> list[Part]:
-    """Every part of the owners' documents, in their order: a list of promises, or {ids: [...], how: "..."}."""
+    """Every part of the owners' documents, in their order: a list of promises, or {ids: [...], how: ..., tag: ...}."""
     found = []
     for system, body in _catalogues(folder).items():
         for group, parts in body.get("document", {}).items():
             for name, told in parts.items():
-                ids, how = (told["ids"], told["how"]) if isinstance(told, dict) else (told, "")
-                found.append(Part(system, str(group), str(name), tuple(ids), how))
+                beside = dict(told) if isinstance(told, dict) else {"ids": told}
+                found.append(Part(system, str(group), str(name), tuple(beside.pop("ids")), **beside))
     return found
+
+
+def selections() -> Mapping[str, Sequence[str]]:
+    """Tags that stand for several promises, with their ids: each priority, and the parts of documents that have one."""
+    found: dict[str, list[str]] = {}
+    for one in promises().values():
+        found.setdefault(one.priority, []).append(one.id)
+    return {tag: ids for tag, ids in (found | {part.tag: [*part.promises] for part in document()}).items() if tag}
 
 
 @cache

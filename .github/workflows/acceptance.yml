@@ -20,13 +20,13 @@ jobs:
     timeout-minutes: 90
     strategy:
       fail-fast: false
-      matrix: {system: [hello-dd, jewelry-shop]}
+      matrix: {system: [hello-dd, jewelry-shop, svetu]}
     env:
       HOLDFAST_PLATFORM: kind
       HOLDFAST_PROFILE: ${{ matrix.system }}
       HOLDFAST_CACHE: /var/tmp/holdfast
       HOLDFAST_NOTIFY: ${{ secrets.HOLDFAST_NOTIFY }} # a chat's web address; without it nobody is told
-      CHOSEN: ${{ github.event_name == 'pull_request' && '--tags=@smoke' || '' }}
+      CHOSEN: ${{ github.event_name == 'pull_request' && '--tags=@smoke' || '--tags=@nightly or not @nightly' }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/cache@v4
@@ -43,7 +43,7 @@ jobs:
           restore-keys: history-${{ matrix.system }}-
       - run: .ci/uv sync --frozen --all-extras
       # Images are built with chroots, which needs root; kind and docker come with the runner.
-      - run: sudo --preserve-env .ci/uv run --frozen --no-sync holdfast test --junit $CHOSEN
+      - run: sudo --preserve-env .ci/uv run --frozen --no-sync holdfast test --junit "$CHOSEN"
       - if: always()
         run: cat reports/latest/summary.md >> "$GITHUB_STEP_SUMMARY"
       - if: always()

@@ -37,6 +37,7 @@ from support.progress import Steps
 from support.running.again import DONE, RED_STEP
 from support.running.order import SEED_VARIABLE, chosen_tags, seed_from
 from support.running.rights import uses_of
+from support.running.tags import spelt_out
 from support.settings import new_run, settings_from
 from support.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
 
@@ -75,7 +76,8 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
 
 def _may_make_load(words: Sequence[str]) -> bool:
     """Load is a fault: a run that breaks nothing makes none, and needs no Go modules for its generator."""
-    return "faults" in uses_of(chosen_tags((feature for _, feature in features_of()), Configuration([*words])))
+    config = spelt_out(Configuration([*words]))
+    return "faults" in uses_of(chosen_tags((feature for _, feature in features_of()), config))
 
 
 @dataclass(slots=True)

@@ -24,12 +24,12 @@ _EARLIER_RUNS = 30  # that are looked through for the last word on a promise: ab
 
 
 def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
-    """Names of the scenarios, rows of outlines each for itself, that carry the tag of each promise."""
+    """Names of the scenarios, rows of outlines each for itself, that check each promise in a whole run."""
     found: dict[str, list[str]] = {}
     for _, feature in features_of(features):
         for scenario in feature.walk_scenarios():
             tags = {str(tag) for tag in scenario.effective_tags}
-            for promise in promise_ids(tags) if "wip" not in tags else ():
+            for promise in promise_ids(tags) if tags.isdisjoint(("wip", "nightly")) else ():
                 found.setdefault(promise, []).append(_plain(scenario))
     return found
 

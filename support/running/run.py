@@ -25,6 +25,7 @@ from support.profiles import USUAL, Profile, load_profile
 from support.progress import Steps
 from support.running import again, conclusion
 from support.running.order import SEED_VARIABLE, chosen_tags
+from support.running.tags import spelt_out
 from support.settings import settings_from
 
 _PARALLEL = "support.running.parallel:ParallelRunner"
@@ -105,7 +106,7 @@ def _behave_in_cluster(
 ) -> int:
     from support.in_cluster import run  # few need it
 
-    code, config = run.behave(arguments, environment, where, steps), Configuration([*arguments])
+    code, config = run.behave(arguments, environment, where, steps), spelt_out(Configuration([*arguments]))
     if config.junit:
         results = Path(environment[places.RUN_DIR_VARIABLE]) / "results"
         junit.write(last_told(results), project_dir() / config.junit_directory / junit.FILE)
@@ -144,7 +145,7 @@ def _conclude(run_dir: Path, code: int, steps: Steps) -> int:
 
 def _folders(arguments: Sequence[str]) -> set[str]:
     """The folders of the features of which behave will choose scenarios with these arguments."""
-    config = Configuration([*arguments])
+    config = spelt_out(Configuration([*arguments]))
     return {system_of(str(file)) for file, feature in features_of() if chosen_tags([feature], config)}
 
 

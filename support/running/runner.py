@@ -25,7 +25,7 @@ from support.platforms import choice
 from support.running.again import leave_out
 from support.running.order import is_chosen
 from support.running.subjects import subject_of
-from support.running.tags import refuse_unknown, refuse_unknown_tags, tags_in
+from support.running.tags import refuse_unknown, refuse_unknown_tags, spelt_out, tags_in
 from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
 
 
@@ -75,6 +75,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
         if self._is_ours():
             refuse_unknown_tags(self.config.tags or [])
+            spelt_out(self.config)
             if not self.config.dry_run:
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)
         return bool(super().run_with_paths())
@@ -155,9 +156,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _may_be_meant(self, file: Path) -> bool:
         """Certain is only that a selection without "not" finds nothing where none of its tags stands."""
         chosen = self.config.tag_expression
-        if re.search(r"\bnot\b", str(chosen)):
+        if re.search(r"\bnot\b", str(self.config.tags)):
             return True
-        return bool(chosen.check(re.findall(r"@([^\s@]+)", file.read_text(encoding="utf-8", errors="replace"))))
+        written = set(re.findall(r"@([^\s@]+)", file.read_text(encoding="utf-8", errors="replace")))
+        return bool(chosen.check(written) or chosen.check(written - {"nightly"}))
 
 
 def refuse_foreign_start(runner: object, home: Path) -> None:

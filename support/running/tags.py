@@ -18,8 +18,9 @@ from typing import Any, Literal
 
 from allure_commons.types import Severity
 from behave.configuration import config_filenames
+from behave.tag_expression import make_tag_expression
 
-from support.catalogue import promises
+from support.catalogue import promises, selections
 from support.errors import ExitCode, Refusal
 from support.feature_files import features_of
 from support.paths import project_dir
@@ -97,7 +98,7 @@ def own_tags(project: Path) -> list[Tag]:
 
 REGISTRY: tuple[Tag, ...] = (
     Tag("smoke", "when", "read-only, in seconds: one or two scenarios of each capability"),
-    Tag("nightly", "when", "too long for every change"),
+    Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
     Tag("destructive", "harm", "stops the whole system, or a machine under it; needs the cluster for itself"),
     Tag("wip", "state", "in work: skipped with this reason, whatever --tags says"),
@@ -149,12 +150,12 @@ def waived(tags: Collection[str], today: date) -> str:
     return f"in quarantine until {until} ({issues})"
 
 
-def refuse_unknown(words: Iterable[str], origin: str) -> None:
+def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()) -> None:
     """Raises Refusal UNKNOWN_TAG for the first word that is no known tag, with the closest known one."""
     for word in words:
-        if find(word):
+        if find(word) or word in also:
             continue
-        known = [tag.name for tag in REGISTRY] + list(promises())
+        known = [*(tag.name for tag in REGISTRY), *promises(), *also]
         close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
         remedy = f"Did you mean @{close[0]}? " if close else ""
         own = f'One of your own belongs into pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
@@ -187,9 +188,23 @@ def words_of_selection(expressions: Iterable[str]) -> list[str]:
 def refuse_unknown_tags(selection: Iterable[str], features: Path | None = None) -> None:
     """Raises Refusal for the first unknown tag on the command line, then in any feature file of the project."""
     for expression in selection:
-        refuse_unknown(words_of_selection([expression]), origin_of(expression))
+        refuse_unknown(words_of_selection([expression]), origin_of(expression), selections())
     for file, feature in features_of(features):  # a file that cannot be read is the runner's business
         refuse_unknown(tags_in(feature), file.name)
+
+
+def spelt_out(config: Any) -> Any:
+    """behave's settings, changed: a selection is the promises that it stands for, and @nightly has to be asked for."""
+    chosen, meant = [config.tags] if isinstance(config.tags, str) else config.tags, selections()
+
+    def promised(word: re.Match[str]) -> str:
+        ids = meant.get(word[0].removeprefix("@"))
+        return f"({' or '.join(f'@{one}' for one in ids)})" if ids else word[0]
+
+    spelt = [re.sub(r"[^\s()]+", promised, expression) for expression in chosen if expression]
+    by_day = [] if any("nightly" in expression for expression in spelt) else ["not @nightly"]
+    config.tag_expression = make_tag_expression([*spelt, *by_day])
+    return config
 
 
 def tags_in(feature: Any) -> list[str]:
