@@ -11,7 +11,7 @@ from support.running.vocabulary import Duration
 from support.world import BehaveContext
 
 
-@then("every request and every sale is counted exactly once")
+@then("all of this is counted exactly once")
 def everything_is_counted_once(context: BehaveContext) -> None:
     """The sum over all instances has risen by exactly what was served, not one more or less."""
     counted = context.world.things.get(metrics.CountedTraffic)

@@ -46,6 +46,18 @@ def service_was_left_alone(context: BehaveContext, service: str) -> None:
     counted.demand_calls(context.world, service, 0)
 
 
+@then("only the first {number:Count} requests reach the {service:Part}")
+def only_first_requests_arrive(context: BehaveContext, number: int, service: str) -> None:
+    """It is called once for each of them, and the others are answered without it."""
+    counted.demand_first_only(context.world, service, number)
+
+
+@then("the {service:Part} is given at most {limit:Duration} to answer")
+def service_is_given_at_most(context: BehaveContext, service: str, limit: Duration) -> None:
+    """Each call tells it for how long its answer is waited for."""
+    counted.demand_deadline(context.world, service, limit)
+
+
 @then("the {service:Part} is tried again every {pause:Duration} until it works")
 def service_is_tried_again(context: BehaveContext, service: str, pause: Duration) -> None:
     """Nobody calls it in between, and as soon as it works it is used as before."""

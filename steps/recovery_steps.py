@@ -19,19 +19,11 @@ from support.waiting import Deadline
 from support.world import BehaveContext, World
 
 
-@then("customers can buy again within {limit:Duration}")
-def customers_can_buy_again(context: BehaveContext, limit: Duration) -> None:
+@then("customers {are_back:Back} again within {limit:Duration}")
+def customers_are_back(context: BehaveContext, are_back: str, limit: Duration) -> None:
     """The interruption that customers saw was not longer; it is known between two bounds, and both must say so."""
     judged = context.world.incident.judge(limit)
-    reason = f"Customers could not buy again within {limit}: {judged.verdict.reason}"
-    expect(judged, keeps_the_promise(f"customers served within {limit}"), reason)
-
-
-@then("customers are served again within {limit:Duration}")
-def customers_are_served_again(context: BehaveContext, limit: Duration) -> None:
-    """Nobody waited longer for a page; the interruption is known between two bounds, and both must say so."""
-    judged = context.world.incident.judge(limit)
-    reason = f"Customers were not served again within {limit}: {judged.verdict.reason}"
+    reason = f"Customers {are_back} again within {limit}: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"customers served within {limit}"), reason)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from support.expect import expect
 from support.running.grammar import given, then, when
+from support.running.vocabulary import Duration
 from support.systems.svetu import rollout
 from support.world import BehaveContext
 
@@ -15,10 +16,16 @@ def roll_out_is_set(context: BehaveContext, stage: tuple[str, str]) -> None:
     rollout.set_stage(context.world, stage)
 
 
-@when("{number:Count} ordinary customers come after each of these changes of the roll-out:")
-def customers_come_after_changes(context: BehaveContext, number: int) -> None:
+@given("the monolith is set to leave a failing listings service alone for {pause:Duration}")
+def pause_is_set(context: BehaveContext, pause: Duration) -> None:
+    """Its circuit breaker stays open for so long before it lets a trial through."""
+    rollout.set_pause(context.world, pause)
+
+
+@when("{number:Count} {people:People} come after each of these changes of the roll-out:")
+def customers_come_after_changes(context: BehaveContext, number: int, people: str) -> None:
     """The same ones each time, with a restart of the monolith before they come."""
-    context.world.things.put(rollout.grow(context.world, number, context.table))
+    context.world.things.put(rollout.grow(context.world, people, number, context.table))
 
 
 @then("the monolith serves everybody each time")
@@ -35,13 +42,13 @@ def log_names_mistaken_shares(context: BehaveContext) -> None:
 
 @then("the announced share of them is moved each time")
 def announced_share_is_moved(context: BehaveContext) -> None:
-    """Nobody at 0 %, everybody at 100 %, and nearly as many as announced in between."""
+    """Nobody at 0 %, everybody at 100 %, and nearly as many as announced in between; never the listing of a shop."""
     matcher = rollout.move_the_announced_share()
     expect(context.world.things.get(rollout.Steps), matcher, "Another share of the customers was moved than announced")
 
 
-@then("whoever was moved stays moved, although the monolith is restarted each time")
+@then("no customer goes back and forth between the two sides")
 def whoever_was_moved_stays(context: BehaveContext) -> None:
-    """Nobody goes back while the share grows."""
+    """Nobody changes sides, however often he asks, but those whom a larger share moves."""
     matcher = rollout.keep_who_was_moved()
     expect(context.world.things.get(rollout.Steps), matcher, "Customers went back although the roll-out was growing")

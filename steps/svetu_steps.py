@@ -5,14 +5,14 @@ from __future__ import annotations
 from support.expect import expect
 from support.running.grammar import then, when
 from support.running.vocabulary import Duration
-from support.systems.svetu import instep, signed_in, told, visits
+from support.systems.svetu import breaker, customers, instep, readiness, searches, signed_in, told, visits
 from support.systems.svetu.market import market_of
 from support.world import BehaveContext
 
 
 @when("{who:Who} {deed:Deed}")
 def somebody_does(context: BehaveContext, who: str, deed: str) -> None:
-    """With a listing of his own, or with any of those that are for sale."""
+    """With a listing of their own, or with any of those that are for sale."""
     people = market_of(context.world).people(who, 1)
     context.world.things.put(visits.come(context.world, people, deed))
 
@@ -34,6 +34,63 @@ def same_person_tries_again(context: BehaveContext) -> None:
 def people_of_every_kind_come(context: BehaveContext) -> None:
     """Ordinary and invited customers and members of staff, as many of each; the monolith's counters are read."""
     context.world.things.put(told.come_all(context.world))
+
+
+@when("a seller publishes listings in several categories and at several prices")
+def seller_publishes_offers(context: BehaveContext) -> None:
+    """They have one word in common, which no other listing has."""
+    context.world.things.put(searches.publish(market_of(context.world)))
+
+
+@then("both sides find them by word, category and price within {limit:Duration}")
+def both_sides_find_them(context: BehaveContext, limit: Duration) -> None:
+    """Each search finds those that fit it, and no other."""
+    searches.demand_found(context.world, market_of(context.world), limit)
+
+
+@then("the search index has answered")
+def index_has_answered(context: BehaveContext) -> None:
+    """The listings service says so beside its answer; a search of all listings would be too slow for many."""
+    expect(context.world.things.get(visits.Visits), visits.come_from_index(), "The search does without its index")
+
+
+@then("the listings service has at most {limit:Count} connections to its database")
+def few_connections(context: BehaveContext, limit: int) -> None:
+    """Each of its instances, as the database sees it."""
+    seen = readiness.connections(market_of(context.world))
+    expect(seen, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
+
+
+@then("the listings service was asked once for each request, and has answered itself")
+def service_has_answered_itself(context: BehaveContext) -> None:
+    """Also where its answer is a refusal: the monolith has neither asked again nor answered in its place."""
+    visits.demand_asked_once(context.world)
+
+
+@then("nobody was told that the listing does not exist")
+def nobody_was_misled(context: BehaveContext) -> None:
+    """Whoever asked for it during the failure got it, or an error."""
+    seen = customers.since_fault(context.world.incident)
+    expect(seen, customers.deny_no_listing(), "Customers were told that a listing does not exist")
+
+
+@then("the monolith reports that its circuit breaker is open")
+def breaker_is_open(context: BehaveContext) -> None:
+    """Its figures tell the operator that it does not call the listings service."""
+    expect(breaker.figures(context.world), breaker.has_opened(), "The monolith does not report an open circuit breaker")
+
+
+@when("an invited customer opens listings until the circuit breaker is closed")
+def customer_asks_until_closed(context: BehaveContext) -> None:
+    """One after the other, for a minute at most."""
+    context.world.things.put(breaker.try_until_closed(context.world))
+
+
+@then("it has taken {trials:Count} successful trials")
+def breaker_has_closed(context: BehaveContext, trials: int) -> None:
+    """The listings service had answered exactly so often when the circuit breaker closed."""
+    reason = f"The circuit breaker did not close after {trials} successful trials"
+    expect(context.world.things.get(breaker.Trials), breaker.closed_it_after(trials), reason)
 
 
 @then("everybody is served by the {side:Part}")

@@ -25,11 +25,11 @@ def customers_go_on(context: BehaveContext, doing: str, span: Duration) -> None:
     context.world.things.put(endurance.watch(context.world, doing, span))
 
 
-@then("no part needs more and more memory")
+@then("no part needs more and more memory or connections")
 def no_part_needs_more_memory(context: BehaveContext) -> None:
-    """Every instance needs as much at the end as soon after the beginning, with a little to spare."""
+    """Every instance lives to the end, and needs about as much of these, and of threads, as at the beginning."""
     seen = context.world.things.get(endurance.Endurance)
-    expect(seen, endurance.needs_no_more(), "A part of the system needs more and more memory")
+    expect(seen, endurance.needs_no_more(), "A part of the system needs more and more")
 
 
 @given("data is being saved in the {store:Store} all the time")

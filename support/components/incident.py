@@ -209,7 +209,8 @@ class Incident:
         start = since.after if since else worst.last_good if worst else self.fault
         attempts = self.traffic.attempts(self.traffic.leading)
         errors = {one.error for one in attempts if not one.ok and one.start >= start}
-        return [f"{self.traffic.who} were told: {text}" for text in sorted(errors - {""})[:_SHOWN]]
+        told = [f"{self.traffic.who} were told: {text}" for text in sorted(errors - {""})[:_SHOWN]]
+        return [*self.traffic.explain(errors), *told]
 
     def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
         bounds, who = seen.bounds, self.traffic.leading

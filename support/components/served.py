@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
@@ -14,13 +15,12 @@ from support.components.web.causes import why_turned_away
 from support.components.workloads.replacement import Deletion, Taken, await_full_number
 from support.components.workloads.workloads import Pod
 from support.matchers import ComplaintMatcher, without_complaints
-from support.observers.attempts import Attempt, unwatched
+from support.observers.attempts import Attempt, Journal, unwatched
 from support.observers.verdicts import service
 from support.waiting import Deadline, Unknown
 from support.world import World
 
 # Requests without which nothing is said.
-_SINCE_TAKEN = 3000  # after an instance was taken away, as the catalogues promise: a slower pace takes longer
 _DURING_FAULT = 150  # while something lasts: 15 seconds, the shortest such fault, at the slowest pace
 _DURING_GROWTH = 1000  # a tenth of a percent of them is one
 _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many were served
@@ -71,7 +71,7 @@ def _read(world: World) -> Served:
     if world.things.find(LoadPeakStory):
         return _during_growth(world)
     incident = world.find_incident(Incident)
-    if incident and world.things.find(Taken) is None:
+    if incident and (world.things.find(Taken) is None or incident.traffic.journal):
         return _during(incident)
     return _since_taken(world, world.things.get(Taken))
 
@@ -85,10 +85,11 @@ def _during_growth(world: World) -> Served:
 
 
 def _during(incident: Incident) -> Served:
-    """From the fault until some seconds after its end."""
-    incident.await_end()
+    """From the fault until some seconds after its end, or until an earlier verdict has ended the customers."""
+    if incident.traffic.journal is None:
+        incident.await_end()
     traffic, journal = incident.traffic, incident.traffic.stop()
-    attempts = [one for name in traffic.groups or (traffic.leading,) for one in journal.attempts(name)]
+    attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
     if journal.interrupted:
         raise Unknown(f"the customers were interrupted: {journal.end_reason}")
     causes = taken_out(incident).complaints() if isinstance(incident, MasterFailover) else ()
@@ -100,12 +101,16 @@ def _since_taken(world: World, taken: Taken) -> Served:
     traffic, deletion = world.traffic, world.things.find(Deletion)
     if deletion:
         await_full_number(world, deletion.part)
-    _await_requests(world, taken, _SINCE_TAKEN)
+    _await_requests(world, taken)
     journal = traffic.stop()
-    attempts = journal.attempts()
+    attempts = _of_groups(traffic, journal) or journal.attempts()
     pause = _longest_pause(traffic)
     causes = why_turned_away(world, {one.error for one in attempts if one.start >= taken.since and not one.ok})
-    return _served(traffic, attempts, taken.since, _SINCE_TAKEN, causes, pause)
+    return _served(traffic, attempts, taken.since, taken.needed, causes, pause)
+
+
+def _of_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
+    return [traffic.noticed(one) for name in traffic.groups for one in journal.attempts(name)]
 
 
 def _served(
@@ -131,11 +136,14 @@ def _served(
     return replace(figures(attempts, needed), groups=alone)
 
 
-def _await_requests(world: World, taken: Taken, needed: int) -> None:
-    traffic = world.traffic
+def _await_requests(world: World, taken: Taken) -> None:
+    traffic, needed = world.traffic, taken.needed
 
     def count(_: Deadline) -> int:
-        return sum(one.start >= taken.since for one in traffic.run.attempts())
+        """Where there are groups, each must have made its share."""
+        made = Counter(traffic.groups.get(one.probe, "") for one in traffic.run.attempts() if one.start >= taken.since)
+        shares = [made[whose] for whose in {*traffic.groups.values()} or {""}]
+        return min(shares) * len(shares)
 
     enough: ComplaintMatcher[int] = without_complaints(
         f"{needed} requests", lambda seen: [] if seen >= needed else [f"{seen} requests so far"]
@@ -188,7 +196,9 @@ def were_served_within(share: float, seconds: float, whose: str = SERVED) -> Com
     def complaints(seen: Served) -> list[str]:
         _demand_enough(seen)
         took = seen.within(share)
-        return [] if took <= seconds else [*seen.causes, f"{share:g} % of the requests took up to {took:.2f} s"]
+        late = sum(one > seconds for one in seen.waited)
+        slow = [f"{late} of {len(seen.waited)} requests took longer than {seconds * 1000:g} ms"] if late else []
+        return [] if took <= seconds else [*seen.causes, *slow, f"{share:g} % of the requests took up to {took:.2f} s"]
 
     return without_complaints(f"{share:g} % within {seconds:g} s", _of_each_group(complaints, whose))
 

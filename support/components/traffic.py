@@ -49,6 +49,7 @@ class Traffic:
     instances: list[str] = field(default_factory=list)  # names of the instances that are sold at in turn
     settled_until: float = float("inf")  # all attempts that began before had ended when `settle` was content
     needed: int = NEEDED  # confirmed attempts before and after a fault without which nothing is said
+    needed_writes: int = NEEDED  # the same of what they write, where only some of them do
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
     abandoned: bool = False  # whether the observer was lost before it could be read to the end
@@ -78,13 +79,17 @@ class Traffic:
         del told
         return ()
 
+    def noticed(self, attempt: Attempt) -> Attempt:
+        """An attempt as its customer has seen it, to whom it does not matter who has answered."""
+        return attempt
+
     def look_through(self, entrances: Mapping[str, str]) -> None:
         """Others look through each of these entrances, name -> address. Raises Unknown when they cannot."""
         raise Unknown(f"these customers cannot choose between entrances: {', '.join(entrances)}")
 
     @property
     def writers(self) -> Sequence[str]:
-        """Every probe whose confirmed writes are looked for again."""
+        """Every probe whose confirmed writes are looked for again, that of the customers first."""
         return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY)))
 
     @property

@@ -36,6 +36,7 @@ class Sabotage:
     restart: tuple[str, ...] = ()
     strains: str = ""  # what it takes to its limits: two that strain the same are too much together
     profile: str = ""  # a file of this project by which it is proved; empty: the profile of the system
+    spoils_data: bool = False  # whether what it does stays in stored data: the system is then delivered anew
     overlays: tuple[str, ...] = ()  # folders beside the catalogue by which the system is delivered in another way
 
     def agrees_with(self, other: Sabotage) -> bool:
@@ -189,7 +190,7 @@ class Saboteur:
         """Put settings back; after any other change the system is removed. A delivery then makes it whole."""
         with self.steps.step(f"taking back {sabotage.id}", usually_s=30):
             delivery.restore_sizes(self.platform)
-            if self._is_setting(sabotage) and self._put_back(sabotage):
+            if self._is_setting(sabotage) and not sabotage.spoils_data and self._put_back(sabotage):
                 delivery.unmark(self.system, self.platform)
             else:
                 delivery.remove(self.system, self.platform)

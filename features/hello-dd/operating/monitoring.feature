@@ -9,7 +9,7 @@ Feature: Monitoring
     Scenario: Requests, errors and sales are counted exactly
       Given 10 pieces of a product are in stock at 45.00
       When customers look at goods, mistype, and buy what is there and what is not
-      Then every request and every sale is counted exactly once
+      Then all of this is counted exactly once
       And no count ever goes down
 
   Rule: Logs are easy to search and keep secrets

@@ -34,7 +34,7 @@ Feature: Health and monitoring
     Scenario: Every request and every sale is counted, and none of them twice
       Given "Goldregen" has 40 rings at 750.00 in stock
       When the salesperson opens many pages and makes some sales
-      Then every request and every sale is counted exactly once
+      Then all of this is counted exactly once
       And no count ever goes down
 
     @JS-1003 @smoke @needs.metrics

@@ -14,17 +14,34 @@ Feature: Data consistency
     @SV-301 @SV-402 @critical @disruptive
     Scenario: While the roll-out is switched off nothing leaves the monolith, and afterwards everything is copied
       Given the roll-out is switched off
-      When 5 ordinary customers publish a listing one after the other
-      And 20 ordinary customers publish, open, search for, change and remove a listing one after the other
+      When 40 people of every kind publish, open, search for, change and remove a listing one after the other
       Then everybody is served by the monolith
       And for 5 seconds nothing is copied
-      When the roll-out is switched on at 100 %
+      When the roll-out is switched on at 0 %
       Then monolith and listings service hold the same listings within 30 seconds
 
+    @SV-402 @disruptive
+    Scenario: Sellers who are moved, and moved back, can still change their listings
+      When 5 ordinary customers publish a listing one after the other
+      And the roll-out is switched on at 100 %
+      And 5 ordinary customers change a listing one after the other
+      Then everybody is served by the listings service
+      When the roll-out is switched on at 0 %
+      And 5 ordinary customers change a listing one after the other
+      Then everybody is served by the monolith
+      And monolith and listings service hold the same listings within 5 seconds
+
     @SV-403
-    Scenario: Every listing has the same pictures in the same order on both sides
-      When 15 members of staff change a listing with pictures one after the other
-      Then monolith and listings service hold the same listings within 5 seconds
+    Scenario Outline: The <side> shows the pictures of a listing in the order in which they are stored
+      When 15 <people> open a listing with pictures one after the other
+      Then everybody gets the right listing
+      And everybody is served by the <side>
+      And monolith and listings service hold the same listings within 5 seconds
+
+      Examples: Both sides
+        | people             | side             |
+        | ordinary customers | monolith         |
+        | invited customers  | listings service |
 
     @SV-405
     Scenario: No picture and no attribute is there without its listing
@@ -35,10 +52,11 @@ Feature: Data consistency
 
     @SV-411 @disruptive
     Scenario Outline: Nothing that is changed while the <part> is away is lost
-      When every instance of the <part> is stopped for 20 seconds
+      When every instance of the <part> is stopped for 60 seconds
       And 5 ordinary customers publish, open, search for, change and remove a listing one after the other
       And 5 ordinary customers publish a listing one after the other
-      Then monolith and listings service hold the same listings within 30 seconds after the failure has ended
+      Then everybody gets the right listing
+      And monolith and listings service hold the same listings within 30 seconds after the failure has ended
 
       Examples: What is stopped
         | part              |

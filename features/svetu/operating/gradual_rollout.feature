@@ -7,33 +7,51 @@ Feature: Gradual roll-out
   Rule: Nobody is moved before the operator wants it
 
     Scenario Outline: At a roll-out of 0 %, <people> are served by the <side>
-      When 3 <people> publish, open, search for, change and remove a listing one after the other
+      When <number> <people> publish, open, search for, change and remove a listing one after the other
       Then everybody is served by the <side>
 
       @SV-302 @smoke @critical
       Examples: Who is moved first
-        | people            | side             |
-        | invited customers | listings service |
-        | members of staff  | listings service |
+        | number | people            | side             |
+        | 3      | invited customers | listings service |
+        | 3      | members of staff  | listings service |
+
+      @SV-302
+      Examples: Whose number only contains that of an invited customer
+        | number | people                         | side     |
+        | 3      | customers with similar numbers | monolith |
 
       @SV-301 @critical
-      Examples: Who is not moved
-        | people                         | side     |
-        | ordinary customers             | monolith |
-        | customers with similar numbers | monolith |
+      Examples: Everybody else
+        | number | people             | side     |
+        | 100    | ordinary customers | monolith |
 
-    @SV-303 @SV-311 @critical @disruptive
-    Scenario: Neither a roll-out that is switched off nor a mistyped share moves anybody
+    @SV-301 @critical
+    Scenario: At a roll-out of 0 %, visitors who are not signed in are served by the monolith
+      When 50 visitors open and search for a listing one after the other
+      Then everybody is served by the monolith
+
+    @SV-303 @critical @disruptive
+    Scenario: A roll-out that is switched off moves nobody, not even invited customers and staff
       Only the word "true" switches it on.
 
+      When 60 people of every kind come after each of these changes of the roll-out:
+        | switch | share |
+        | false  | 100   |
+        | 1      | 100   |
+        | yes    | 100   |
+        | TRUE   | 100   |
+      Then the monolith serves everybody each time
+
+    @SV-311 @disruptive
+    Scenario: A mistyped share moves nobody
       When 100 ordinary customers come after each of these changes of the roll-out:
         | switch | share   |
-        | false  | 100     |
-        | TRUE   | 100     |
         | true   | invalid |
         | true   | -10     |
         | true   | 150     |
         | true   | 12.5    |
+        | true   |         |
       Then the monolith serves everybody each time
       And its log names each mistyped share
 
@@ -41,16 +59,19 @@ Feature: Gradual roll-out
 
     @SV-304 @SV-306 @disruptive
     Scenario: The share of moved customers grows from nobody to everybody
+      The monolith is restarted at each change, also where the share stays the same.
+
       When 1000 ordinary customers come after each of these changes of the roll-out:
         | switch | share |
         | true   | 0     |
         | true   | 10    |
         | true   | 25    |
         | true   | 50    |
+        | true   | 50    |
         | true   | 75    |
         | true   | 100   |
-      Then the announced share of them is moved each time
-      And whoever was moved stays moved, although the monolith is restarted each time
+      Then no customer goes back and forth between the two sides
+      And the announced share of them is moved each time
 
   Rule: Counters and logs say who answered, and why
 
@@ -59,5 +80,5 @@ Feature: Gradual roll-out
       Given calls to the listings service can be disturbed
       When the next four calls to the listings service fail
       And people of every kind open listings
-      Then every request and every sale is counted exactly once
-      And the log tells who answered each request, and why
+      Then the log tells who answered each request, and why
+      And all of this is counted exactly once

@@ -9,6 +9,9 @@ Feature: Marketplace readiness
 
     @SV-110 @smoke @critical
     Scenario: Nine quick checks take at most ten seconds
+      The checks are health, address, first answer and search index of the listings service,
+      both databases, the way from the monolith, the roll-out, and ten readers at once.
+
       When the readiness of the marketplace is looked up
       Then every answer comes within 10 seconds
 
@@ -17,17 +20,28 @@ Feature: Marketplace readiness
       When the settings of the roll-out are looked up
       Then they are exactly as agreed
 
-  Rule: Both sides and their databases can be reached, and really answer
+    @SV-103
+    Scenario: Both databases have every table that the marketplace needs
+      When the databases are looked up
+      Then they are exactly as agreed
+      And every answer comes within 3 seconds
 
-    @SV-101 @smoke @critical
+  Rule: The listings service can be reached, and really answers
+
+    @SV-101 @critical
     Scenario: The listings service says truthfully that it is ready
+      When the health of the listings service is looked up
+      Then every answer comes within 3 seconds
+
+    @SV-102
+    Scenario: Whoever is behind an address of the marketplace answers there
       When the internal addresses are looked up
       Then each address leads to exactly the instances that work
       And every answer comes within 3 seconds
 
     @SV-102
     Scenario: The listings service answers a first request at its own address
-      When a direct caller opens a listing
+      When a direct caller asks for the listings of a seller
       Then everybody gets the right listing
       And every answer comes within 3 seconds
       And every request is in the log of the listings service
@@ -41,11 +55,6 @@ Feature: Marketplace readiness
     @SV-105 @needs.own.search_index
     Scenario: The search index finds a listing that is for sale
       When a direct caller searches for a listing
-      Then everybody gets the right listing
-      And every answer comes within 3 seconds
-
-    @SV-103
-    Scenario: Both databases have every table that the marketplace needs
-      When the databases are looked up
-      Then they are exactly as agreed
+      Then the search index has answered
+      And everybody gets the right listing
       And every answer comes within 3 seconds

@@ -10,8 +10,9 @@ Feature: Publishing and finding listings
     Scenario: The listings service carries out every operation
       When a direct caller publishes, opens, searches for, changes and removes a listing
       Then everybody gets the right listing
-      When a direct caller publishes a listing
-      Then the database has the listing exactly as confirmed
+      And every answer comes within 5 seconds
+      When a direct caller asks for the listings of a seller
+      Then everybody gets the right listing
 
     @SV-201
     Scenario Outline: When <somebody> asks for an unknown listing, the answer is that it does not exist
@@ -26,8 +27,14 @@ Feature: Publishing and finding listings
 
     @SV-206 @critical
     Scenario: Fifty readers at the same moment each get their own listing
-      When 50 direct callers open a listing at the same moment
+      When 50 direct callers open five listings at the same moment
       Then everybody gets the right listing
+      And the listings service has at most 10 connections to its database
+
+    @SV-404
+    Scenario: Both sides find the same listings by word, category and price
+      When a seller publishes listings in several categories and at several prices
+      Then both sides find them by word, category and price within 5 seconds
 
     @SV-404 @needs.own.search_index
     Scenario: Search finds every listing that is for sale, and none that was removed
@@ -56,6 +63,13 @@ Feature: Publishing and finding listings
         | an ordinary customer | removes   |
         | an invited customer  | changes   |
         | an invited customer  | removes   |
+
+      @SV-201
+      Examples: Without the monolith
+        | somebody        | does      |
+        | a direct caller | publishes |
+        | a direct caller | changes   |
+        | a direct caller | removes   |
 
     @SV-201 @SV-406
     Scenario: A listing with a mistake is refused on both sides, and nothing of it is stored

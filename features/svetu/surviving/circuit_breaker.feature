@@ -2,38 +2,50 @@ Feature: A failing listings service is left alone
 
   A service that fails does not recover while everybody calls it. After five failures in a
   row the monolith stops calling it for a while, and answers its customers at once.
-  Engineers call this a circuit breaker.
-
-  Background:
-    Given calls to the listings service can be disturbed
+  Engineers call this a circuit breaker: it is open while no call is let through.
 
   Rule: Only five failures in a row stop the calls
 
-    @SV-604 @critical @disruptive @needs.fault_proxy
-    Scenario: After five failures the listings service gets no more calls
-      When the listings service fails for 20 seconds
-      And 30 invited customers open a listing one after the other
-      And 20 invited customers open a listing one after the other
-      Then everybody gets the right listing
+    @SV-604 @SV-605 @critical @disruptive @needs.fault_proxy
+    Scenario: Five failures stop the calls, and two successful trials bring them back
+      Given calls to the listings service can be disturbed
+      When the next five calls to the listings service fail
+      And 25 invited customers open a listing one after the other
+      Then only the first 5 requests reach the listings service
+      And everybody gets the right listing
       And every answer comes within 200 milliseconds
-      And the listings service was not called for any request
+      And the monolith reports that its circuit breaker is open
+      When an invited customer opens listings until the circuit breaker is closed
+      Then it has taken 2 successful trials
 
-    @SV-604 @SV-607 @disruptive @needs.fault_proxy
-    Scenario: Four failures, a success and four failures do not stop the calls, and neither do refusals
+    @SV-604 @disruptive @needs.fault_proxy
+    Scenario: Four failures, a success and four failures do not stop the calls
+      Given calls to the listings service can be disturbed
       When the next four calls to the listings service fail
       And 5 invited customers open a listing one after the other
       And the next four calls to the listings service fail
-      And 5 invited customers open a listing one after the other
+      And 10 invited customers open a listing one after the other
       Then the listings service was called once for each request
-      When 10 invited customers open an unknown listing one after the other
-      And an invited customer opens a listing
-      Then everybody is served by the listings service
+
+    @SV-607 @SV-608 @disruptive
+    Scenario Outline: It is no failure when customers <do>
+      When 20 invited customers <do> one after the other
+      Then the listings service was asked once for each request, and has answered itself
+      And it is refused because <reason>
+
+      Examples: Requests that must be refused
+        | do                                | reason                        |
+        | open an unknown listing           | there is no such listing      |
+        | publish a listing without a price | it contains a mistake         |
+        | change a listing of somebody else | only the seller may change it |
 
   Rule: When the listings service works again its customers are back without anybody's help
 
     @SV-605 @disruptive @needs.fault_proxy
     Scenario: A failing listings service is tried again every 30 seconds
-      Given customers are using the marketplace
+      Given calls to the listings service can be disturbed
+      And the monolith is set to leave a failing listings service alone for 30 seconds
+      And customers are using the marketplace
       When the listings service fails for 40 seconds
       Then the listings service is tried again every 30 seconds until it works
       And no instance of the monolith has restarted

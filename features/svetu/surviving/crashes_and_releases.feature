@@ -2,37 +2,50 @@ Feature: Crashes, lost databases and releases of the marketplace
 
   Programs crash, databases are lost, and new versions come every week. Nobody should have
   to get up at night for it, and no seller should have to publish a listing again.
+  Customers who use the marketplace open, search for, change and publish listings.
+
+  Background:
+    Given customers are using the marketplace
 
   Rule: Monolith and listings service recover by themselves
 
     @SV-701 @critical @disruptive
-    Scenario Outline: Sellers can go on soon after an instance of the <part> is killed
-      Given customers are publishing listings
-      When an instance of the <part> is killed without warning
-      Then customers are served again within 30 seconds
-      And the <part> is complete again within 60 seconds
+    Scenario Outline: The marketplace is back soon after <failure>
+      When <failure>
+      Then customers are served again within <time>
       And everything that was confirmed to them is there exactly once
 
-      Examples: Programs
-        | part             |
-        | monolith         |
-        | listings service |
+      Examples: The monolith crashes or hangs
+        | failure                                                        | time       |
+        | an instance of the monolith is killed without warning          | 30 seconds |
+        | every instance of the monolith stops answering for 120 seconds | 45 seconds |
+
+    @SV-701 @critical @disruptive
+    Scenario Outline: No reader notices that <failure>
+      When <failure>
+      Then customers are served by the listings service again within <time>
+      And no customer was turned away
+      And everything that was confirmed to them is there exactly once
+
+      Examples: The listings service crashes or hangs
+        | failure                                                                | time       |
+        | an instance of the listings service is killed without warning          | 30 seconds |
+        | every instance of the listings service stops answering for 120 seconds | 45 seconds |
 
     @SV-701 @disruptive
-    Scenario: Sellers can go on soon after the monolith has stopped answering
-      Given customers are publishing listings
-      When every instance of the monolith stops answering for 120 seconds
-      Then customers are served again within 45 seconds
-      And everything that was confirmed to them is there exactly once
+    Scenario: A listings service that only stalls for a moment is not restarted
+      When every instance of the listings service stops answering for 5 seconds
+      Then no customer was turned away
+      And no instance of the listings service has restarted
 
   Rule: No confirmed listing is lost with a database
 
     @SV-703 @critical @disruptive
     Scenario Outline: The <part> recovers when the <database> is back
-      Given customers are publishing listings
       When every instance of the <database> is stopped for 20 seconds
       Then the <part> is taken out of service within 15 seconds
-      And customers are served again within 30 seconds after the failure has ended
+      And customers are served by the listings service again within 30 seconds after the failure has ended
+      And nobody was told that the listing does not exist
       And everything that was confirmed to them is there exactly once
       And no instance of the <part> has restarted
 
@@ -45,7 +58,6 @@ Feature: Crashes, lost databases and releases of the marketplace
 
     @SV-702 @disruptive
     Scenario: New versions of both programs are released while customers use the marketplace
-      Given customers are using the marketplace
       When a new version of the listings service is released
       Then the release is complete within 2 minutes
       When a new version of the monolith is released

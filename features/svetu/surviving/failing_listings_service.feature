@@ -6,14 +6,15 @@ Feature: Failure of the listings service
 
   Rule: The monolith answers for a listings service that cannot
 
-    @SV-603 @SV-605 @SV-411 @SV-701 @critical @disruptive
+    @SV-603 @SV-605 @SV-411 @critical @disruptive
     Scenario: Nobody is turned away while the listings service is down, and it is used again when it is back
       Given customers are using the marketplace
       When every instance of the listings service is stopped for 30 seconds
-      And an invited customer publishes a listing
-      Then no customer was turned away
+      Then customers are served by the listings service again within 30 seconds after the failure has ended
+      And no customer was turned away
       And 100 % of the invited customers waited at most 750 milliseconds
-      And monolith and listings service hold the same listings within 30 seconds after the failure has ended
+      And everything that was confirmed to them is there exactly once
+      And monolith and listings service hold the same listings within 5 seconds
 
     @SV-601 @critical @disruptive @needs.fault_proxy
     Scenario: While the listings service hangs, its customers lose less than a second, and all others nothing
@@ -30,39 +31,50 @@ Feature: Failure of the listings service
       When the listings service answers 350 milliseconds late for 20 seconds
       And an invited customer opens a listing
       Then everybody is served by the listings service
+      And the listings service is given at most 500 milliseconds to answer
 
     @SV-613 @disruptive
-    Scenario: An outage never looks like a missing listing
+    Scenario: An outage never looks like a missing listing or an empty search
       When every instance of the listings database is stopped for 60 seconds
-      And 5 invited customers open a listing one after the other
+      And 5 invited customers open and search for a listing one after the other
       Then everybody gets the right listing
       And every answer comes within 750 milliseconds
-      When a direct caller opens an unknown listing
+      When an invited customer opens an unknown listing
       Then it is refused because nobody can tell at the moment
 
     @SV-613 @disruptive
     Scenario: While both databases are away customers are told to try again
       When every instance of the listings database is stopped for 60 seconds
-      And every instance of the monolith database is stopped for 30 seconds
+      And every instance of the monolith database is stopped for 60 seconds
       And an invited customer opens an unknown listing
       Then it is refused because nobody can tell at the moment
+      And every answer comes within 750 milliseconds
 
   Rule: Reading is tried up to three times, and publishing never creates a second listing
 
-    @SV-608 @disruptive @needs.fault_proxy
-    Scenario: Nobody notices that two calls fail, and publishing is never repeated
+    Background:
       Given calls to the listings service can be disturbed
+
+    @SV-608 @disruptive @needs.fault_proxy
+    Scenario: A read that fails is tried three times, and all that within half a second
       When the next two calls to the listings service fail on the way
       And an invited customer opens a listing
-      Then everybody is served by the listings service
-      And the listings service was called three times for each request
+      Then the listings service was called three times for each request
+      And everybody is served by the listings service
       When the listings service cannot be reached for 20 seconds
-      And an invited customer publishes a listing
+      And an invited customer opens a listing
+      Then the listings service was called three times for each request
+      And every answer comes within 500 milliseconds
+
+    @SV-608 @disruptive @needs.fault_proxy
+    Scenario: Changing, removing and publishing are never repeated
+      When an invited customer changes a listing
+      And the listings service cannot be reached for 20 seconds
+      And an invited customer changes, removes and publishes a listing
       Then the listings service was called once for each request
 
     @SV-609 @critical @disruptive @needs.fault_proxy
     Scenario: A seller who was not told whether a listing was published tries again, and it is there once
-      Given calls to the listings service can be disturbed
       When the next answer of the listings service is lost
       And an invited customer publishes a listing
       Then it is refused because nobody knows whether it was published

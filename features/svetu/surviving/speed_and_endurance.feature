@@ -1,18 +1,33 @@
 Feature: Speed and endurance
 
   Nobody looks through a slow marketplace. Both sides must be fast for almost everybody, and
-  stay so: whoever needs a little more memory with every request stops in the end. Whoever
-  the monolith has to serve in the place of the listings service counts as turned away.
+  stay so: whoever needs a little more memory with every request stops in the end.
+  Half of the customers here are served by the listings service, and each half is judged alone.
+  Whoever the monolith has to serve in the place of the listings service counts as turned away.
 
   Rule: Both sides are fast and reliable, and stay so
 
-    @SV-502 @SV-503 @SV-507 @critical @disruptive
-    Scenario: Almost everybody has a quick answer, and no memory is lost
-      Half of the customers are served by the listings service, and each half is judged alone.
-
+    @SV-502 @SV-503 @critical @disruptive
+    Scenario: Under sustained load almost everybody has a quick answer, and no memory is lost
       When customers are using both sides of the marketplace for 90 seconds
-      Then 95 % of the served customers waited at most 100 milliseconds
+      Then at most 0.1 % of customers were turned away
+      And 95 % of the served customers waited at most 100 milliseconds
       And 99 % of the served customers waited at most 200 milliseconds
-      And at most 0.1 % of customers were turned away
-      And no part needs more and more memory
+      And no part needs more and more memory or connections
+
+    @SV-507 @disruptive
+    Scenario Outline: In a watch of <time> the marketplace stays fast, and its two sides in step
+      When customers are using both sides of the marketplace for <time>
+      Then at most 0.1 % of customers were turned away
+      And 99 % of the served customers waited at most 200 milliseconds
+      And no part needs more and more memory or connections
       And monolith and listings service hold the same listings within 5 seconds
+
+      Examples: By day
+        | time     |
+        | 1 minute |
+
+      @nightly
+      Examples: By night
+        | time       |
+        | 10 minutes |

@@ -34,6 +34,7 @@ _NEXT: Mapping[str, tuple[int, Mapping[str, str]]] = {
     ),
     "two calls to": (2, {"fail on the way": "kind=status,arg=502"}),
     "four calls to": (4, {"fail": "kind=status,arg=500"}),
+    "five calls to": (5, {"fail": "kind=status,arg=500"}),
 }
 
 

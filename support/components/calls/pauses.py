@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from support.components.calls.proxy import proxy_of
+from support.faults.calls import CallsDisturbed
 from support.matchers import ComplaintMatcher, without_complaints
 from support.world import World
 
@@ -30,10 +31,9 @@ class Tries:
 
 def look(world: World, service: str, pause: float) -> Tries:
     """Since the failure began. Only what is long enough for half a pause is one: customers come at any time."""
-    begun = min(call["start_ms"] for call in proxy_of(world.installation).calls(service) if call["fault"])
-    starts = sorted(
-        call["start_ms"] / 1000 for call in proxy_of(world.installation).calls(service) if call["start_ms"] >= begun
-    )
+    calls, fault = proxy_of(world.installation).calls(service), world.incident.injection.fault
+    met = [call["start_ms"] for call in calls if isinstance(fault, CallsDisturbed) and call["fault"] == fault.id]
+    starts = sorted(call["start_ms"] / 1000 for call in calls if met and call["start_ms"] >= min(met))
     gaps = [(later - earlier, later) for earlier, later in pairwise(starts) if later - earlier > pause / 2]
     return Tries([gap for gap, _ in gaps], sum(one >= gaps[-1][1] for one in starts) if gaps else len(starts))
 

@@ -13,8 +13,8 @@ from support.matchers import ComplaintMatcher, without_complaints
 from support.waiting import Deadline
 from support.world import World
 
-# Seconds after which the janitor takes the settings back, also when the suite has died: above the longest scenario.
-_TAKEN_BACK_S = 1200.0
+# Seconds after which the janitor takes the settings back, also when the suite has died: as long as any fault may last.
+_TAKEN_BACK_S = 600.0
 _ASKED = "holdfast.dev/settings"  # annotation by which instances are made anew even if each setting is as before
 
 

@@ -13,8 +13,9 @@ from support.waiting import SYSTEM_CLOCK, Unknown
 
 # The wanted tables that are there, each with the column that leads to another one; and whether anybody works here.
 _THERE = """
-SELECT t.name, a.attname AS key, (SELECT count(*) FROM pg_stat_activity
-  WHERE datname = current_database() AND usename <> current_user AND backend_type = 'client backend') AS others
+SELECT t.name, a.attname AS key, has_table_privilege(t.name, 'INSERT, UPDATE, DELETE') AS open,
+  (SELECT count(*) FROM pg_stat_activity
+   WHERE datname = current_database() AND usename <> current_user AND backend_type = 'client backend') AS others
 FROM unnest(%s::text[], %s::text[]) AS t (name, owner)
 LEFT JOIN pg_constraint c ON c.convalidated
   AND c.conrelid = to_regclass(t.name) AND c.confrelid = to_regclass(nullif(t.owner, ''))
@@ -63,6 +64,8 @@ def differences(database: Postgres) -> Iterator[str]:
         yield f"the schema of the {database.name} is incomplete: {', '.join(missing)} missing"
     if rows and not rows[0]["others"]:
         yield f"no program is connected to the {database.name}"
+    if changeable := sorted(str(row["name"]) for row in rows if row["open"]):
+        yield f"the account that is only to read the {database.name} may change {', '.join(changeable)}"
     for name, owner in agreed.items():
         if owner and name in keys and not keys[name]:
             yield f"the schema of the {database.name} is incomplete: it accepts {name} without {owner}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from support.components import traffic
@@ -15,56 +15,79 @@ from support.matchers import ComplaintMatcher, without_complaints
 from support.waiting import SYSTEM_CLOCK, Unknown
 from support.world import World
 
-_MEMORY = "process_resident_memory_bytes"  # as every program tells it that uses a library of Prometheus
+_MEGABYTE = 2**20
+# What an instance needs, by the names that the libraries of Prometheus give it, and by how much it may grow all the
+# same: by a tenth, or by what a few more requests at the same moment take.
+MEMORY, _GROWTH = "process_resident_memory_bytes", 0.1
+_NEEDS = {
+    MEMORY: ("memory", _MEGABYTE, " MB", 8),
+    "process_open_fds": ("connections and files", 1, "", 20),
+    "process_threads": ("threads", 1, "", 8),
+}
+_BEGUN = "process_start_time_seconds"
 _SETTLED = 0.1  # of the time: by then whatever is made for the first customers has been made
-_GROWTH, _MEGABYTE = 0.1, 2**20  # by so much of it the memory may grow all the same, or by so many bytes:
-_SLACK = 8 * _MEGABYTE
+_LONGEST_S = 780.0  # customers end by themselves after 900 s, and need some of them to begin and to end
 
-Memory = Mapping[str, float]  # instance -> bytes
+Figures = Mapping[str, Mapping[str, float]]  # instance -> name of a figure -> value
 
 
 @dataclass(frozen=True, slots=True)
 class Endurance:
-    """The memory of each instance that tells it, soon after the beginning and at the end."""
+    """The figures of each instance that tells its memory, soon after the beginning and at the end."""
 
-    early: Memory
-    late: Memory
+    early: Figures
+    late: Figures
 
 
 def watch(world: World, doing: str, seconds: float) -> Endurance:
-    """Customers do this for so long; what they get counts from the moment at which they do it steadily."""
+    """Customers do this for so long; what they get counts from the moment at which they do it steadily.
+
+    Raises Unknown when that is longer than customers can go on.
+    """
+    if seconds > _LONGEST_S:
+        raise Unknown(f"customers go on for {_LONGEST_S / 60:g} minutes at most: run a longer watch again and again")
     system = world.installation
-    traffic.begin(world, system.customers(doing))
-    world.traffic.warm_up(world.suite.limits.warm_up)
-    world.traffic.watched, begun = seconds, SYSTEM_CLOCK.now()
-    world.things.put(Taken(world.traffic.run.mark("watched")))
+    traffic.begin(world, customers := system.customers(doing))
+    customers.warm_up(world.suite.limits.warm_up)
+    rates, begun = customers.run.journal.rates, SYSTEM_CLOCK.now()
+    needed = int(seconds * sum(rates[name] for name in customers.groups or rates))
+    world.things.put(Taken(customers.run.mark("watched"), needed))
     wait_until(world, begun + _SETTLED * seconds, "The customers do not go on")
     early = _read(system)
     wait_until(world, begun + seconds, "The customers do not go on")
     seen = Endurance(early, _read(system))
-    rows = [(name, *(f"{one.get(name, 0) / _MEGABYTE:.0f} MB" for one in (early, seen.late))) for name in early]
-    attach_table(f"Memory in {seconds:g} s", ["instance", "at first", "at last"], rows)
+    rows = [
+        (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _needs(seen)
+    ]
+    attach_table(f"What each instance needed in {seconds:g} s", ["instance", "of", "at first", "at last"], rows)
     return seen
 
 
-def _read(system: Installation) -> Memory:
+def _read(system: Installation) -> Figures:
     pods = [(part, pod) for part in system.profile.workloads for pod in system.parts.ready_pods(part)]
-    told = {pod.name: figures_of(system, part, pod).get(_MEMORY, 0.0) for part, pod in pods}
-    return {name: memory for name, memory in told.items() if memory}
+    told = {pod.name: figures_of(system, part, pod) for part, pod in pods}
+    return {name: figures for name, figures in told.items() if MEMORY in figures}
+
+
+def _needs(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
+    """Instance, what it needs, the unit, how much at first and at last, and the slack; of all that both times tell."""
+    for name in sorted(seen.early.keys() & seen.late.keys()):
+        for figure, (what, size, unit, slack) in _NEEDS.items():
+            if figure in seen.early[name] and figure in seen.late[name]:
+                yield name, what, unit, seen.early[name][figure] / size, seen.late[name][figure] / size, slack
 
 
 def needs_no_more() -> ComplaintMatcher[Endurance]:
-    """Matches when the memory of no instance has grown. Raises Unknown when none tells it."""
+    """Matches when every instance has lived on, and needs no more than at first. Raises Unknown when none tells it."""
 
     def complaints(seen: Endurance) -> list[str]:
         if not seen.early:
-            raise Unknown(f"no instance tells how much memory it needs ({_MEMORY})")
-        gone = [f"{name} did not live to the end" for name in seen.early.keys() - seen.late.keys()]
-        grown = {name: (memory, seen.late[name]) for name, memory in seen.early.items() if name in seen.late}
-        return gone + [
-            f"{name} needs more memory with every request: {early / _MEGABYTE:.0f} MB, then {late / _MEGABYTE:.0f} MB"
-            for name, (early, late) in grown.items()
-            if late - early > max(_SLACK, _GROWTH * early)
+            raise Unknown(f"no instance tells how much memory it needs ({MEMORY})")
+        same = {name for name, late in seen.late.items() if late.get(_BEGUN) == seen.early.get(name, {}).get(_BEGUN)}
+        return [f"{name} did not live to the end" for name in seen.early.keys() - same] + [
+            f"{name} needs more {what} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
+            for name, what, unit, first, last, slack in _needs(seen)
+            if last - first > max(slack, _GROWTH * first)
         ]
 
-    return without_complaints("as much memory at the end as soon after the beginning", complaints)
+    return without_complaints("as much of everything at the end as soon after the beginning", complaints)

@@ -14,6 +14,7 @@ from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.attempts import Attempt
 from support.observers.ledger import LedgerVerdict, StoredRow, compare
 from support.observers.plan import WriteProbe
+from support.observers.verdicts import NEEDED
 from support.profiles.website import Write
 from support.waiting import Broken, Unknown, eventually
 from support.world import World
@@ -132,14 +133,14 @@ def read(incident: Incident) -> LedgerVerdict:
     rows = traffic.listed()
     if rows is None:
         raise Unknown("nobody was writing, so nothing was confirmed that could be looked for")
-    return compare(traffic.attempts(traffic.leading), rows, "the website", incident.fault)
+    return compare(traffic.attempts(traffic.writers[0]), rows, "the website", incident.fault)
 
 
-def is_all_there() -> ComplaintMatcher[LedgerVerdict]:
+def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
     """Matches when everything is there once. Raises Unknown when too little was confirmed to say anything."""
 
     def complaints(read_back: LedgerVerdict) -> list[str]:
-        verdict = read_back.judge()
+        verdict = read_back.judge(needed, needed)
         if verdict.kept:
             return []
         if verdict.kind != "broken":
@@ -153,4 +154,5 @@ def is_all_there() -> ComplaintMatcher[LedgerVerdict]:
 def demand_all_there(world: World) -> None:
     """Raises Broken unless the website comes to show everything that was confirmed to customers, exactly once."""
     reason = "Something that was confirmed to a customer is missing, or there twice"
-    world.eventually(lambda _: read(world.incident), is_all_there(), _SHOWN_S, reason, must_take_it=True)
+    there = is_all_there(world.incident.traffic.needed_writes)
+    world.eventually(lambda _: read(world.incident), there, _SHOWN_S, reason, must_take_it=True)

@@ -24,12 +24,16 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
     return _STATES[(base64.b64decode(came.text) or b"\0")[-1]]  # field 1 of the answer, a number; 0 is left out
 
 
-def trouble(observer: Observer, address: str, within: float) -> str:
-    """Why nobody can rely on what it says; empty when it calls itself ready, and only what there is."""
-    said = say(observer, address, within)
+def trouble(observer: Observer, address: str, within: float, service: str = "") -> str:
+    """Why nobody can rely on what it says; empty when it calls itself or this service ready, and only what there is."""
+    said = say(observer, address, within, service)
     if said != SERVING:
         late = "time is over" in said
-        return f"the health answer came too late: none within {within:g} s" if late else f"says {said} of itself"
+        return (
+            f"the health answer came too late: none within {within:g} s"
+            if late
+            else f"says {said} of {service or 'itself'}"
+        )
     if (other := say(observer, address, within, _NOBODY)) == SERVING:
         return "calls itself ready although it is not: it says the same of a service that does not exist"
     return "" if other == "NOT_FOUND" else f"says {other} of a service that does not exist"

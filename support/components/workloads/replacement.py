@@ -44,6 +44,7 @@ class Taken:
     """Instances that were taken away while customers were looking."""
 
     since: float  # on the customers' clock
+    needed: int = 3000  # requests without which nothing is said, as the catalogues promise: a slower pace takes longer
 
 
 def lose_instance(world: World, part: str, loss: str) -> Deletion:

@@ -2,116 +2,116 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
+from support.components.incident import Incident
 from support.components.traffic import LONGEST_S, Traffic, new_ledger
+from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.agent.notes import read_note
+from support.observers.attempts import Attempt
 from support.observers.ledger import StoredRow, row_of_table
 from support.observers.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
-from support.systems.svetu.api import CHANGE, MONOLITH, OPEN, OVER_HTTP, PRICE, PUBLISH, SEARCH, Listing
+from support.systems.svetu.api import CHANGE, MONOLITH, OPEN, OVER_HTTP, PRICE, PUBLISH, SEARCH, SIDE, TITLE, Listing
 
 if TYPE_CHECKING:  # the marketplace knows its customers
     from support.systems.svetu.market import Person, Svetu
 
-_NEW = "publications"
-_RATE = 10.0  # requests a second of each kind: with four kinds as many as the marketplace has promised to stand
-_NEW_RATE = 20.0  # publications a second: a tenth of a second shows how long the marketplace is away
-_TITLES = {_NEW: "new listings", "invited-open": "pages for invited customers"}
-_SIDE = "x-served-side"
+_NEW, _LEADING = "publications", "invited-open"
+_NEW_RATE = 5.0  # publications a second, beside the other requests
+_NEW_NEEDED = 30  # of them before and after a fault: fewer than come in the 10 s that the readers need
+_TITLES = {_NEW: "new listings", _LEADING: "pages from the listings service"}
+_STRICT = "using both sides of the marketplace"
+# Requests a second of each group of customers, as many as the promises name: 50 around a failure, 40 as a load.
+DOING: Mapping[str, Mapping[str, Mapping[str, float]]] = {
+    "using the marketplace": {"invited": {OPEN: 20, SEARCH: 2.5, CHANGE: 2.5}, "ordinary": {OPEN: 15, SEARCH: 10}},
+    _STRICT: {"invited": {OPEN: 15, SEARCH: 5}, "ordinary": {OPEN: 15, SEARCH: 5}},
+}
+_SIDES = {"invited": "microservice", "ordinary": "monolith"}  # who is to answer them at a roll-out of 0 %
 # What surely was not published; any other failure leaves it open.
 _REFUSED = (Sign(400, 499), Sign(503, 503, "error.code", "temporarily_unavailable"))
-_WRITTEN = "SELECT title, description FROM marketplace_listings WHERE description LIKE %s"
+_WRITTEN = "SELECT id, title, description FROM marketplace_listings WHERE description LIKE %s AND NOT is_deleted"
 
 
 @dataclass(slots=True)
 class Customers(Traffic):
-    """Traffic of people who are served by either side."""
+    """Traffic of people who are served by either side; an attempt fails, too, that the other side has answered."""
 
-    system: Svetu | None = None
+    system: Svetu = field(kw_only=True)
+    strict: bool = False  # whether these count as turned away
+
+    @property
+    def writers(self) -> Sequence[str]:
+        """See Traffic."""
+        return (_NEW,)
 
     def listed(self) -> Iterable[StoredRow] | None:
         """See Traffic: what they have published, as the monolith has it, to which everything is copied."""
-        if not self.ledger:
-            return None
-        assert self.system is not None
         rows = self.system.stored(MONOLITH, _WRITTEN, f"lg:{self.ledger}:%")
         notes = [(read_note(str(row["description"])), str(row["title"])) for row in rows]
         return [row_of_table(one.ledger, one.client, one.seq, title, one.checksum) for one, title in notes if one]
 
+    def noticed(self, attempt: Attempt) -> Attempt:
+        """See Traffic."""
+        return replace(attempt, outcome="ok", error="") if SIDE in attempt.error and not self.strict else attempt
+
     def explain(self, told: Collection[str]) -> Sequence[str]:
         """See Traffic."""
-        return ["the monolith had to answer for the listings service"] if any(_SIDE in one for one in told) else []
+        helped = ["the monolith had to answer for the listings service"] if any(SIDE in one for one in told) else []
+        refused = any("temporarily_unavailable" in one for one in told)
+        errors = ["customers get errors instead of the monolith's answer"] if refused else []
+        return [*self.system.damage(), *self.system.unserved(), *helped, *errors] if told else []
 
 
-def _publish(system: Svetu) -> Customers:
-    """An invited customer, whose listings concern both sides."""
-    (who,), ledger = system.people("invited", 1), new_ledger(system)
-    title = "Lamp {seq}"
-    call = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, who.number, "{note}"))
-    urls, told = [system.website.base + call.path], {"id": "id"}
-    probe = WriteProbe(
-        _NEW, _NEW_RATE, urls, _headers(system, who), call.body, told, ledger, wrote={"title": title}, refused=_REFUSED
+def come(system: Svetu, doing: str) -> Customers:
+    """Half of them are invited, half ordinary; each group is judged alone. An invited seller publishes beside them."""
+    people, base = {whose: system.people(whose, 1)[0] for whose in _SIDES}, system.door.base
+    one, ledger, seller = system.settled_listing(people["invited"]), new_ledger(system), people["invited"]
+    probes: list[ProbeSpec] = []
+    for whose, rates in DOING[doing].items():
+        for deed, rate in rates.items():
+            call, words = OVER_HTTP[deed](one), "" if deed == CHANGE else one.title
+            asked = ([base + call.path], _headers(system, people[whose]), call.method, call.body)
+            probes.append(
+                HttpProbe(f"{whose}-{deed}", rate, *asked, expect_words=words, expect_headers={SIDE: _SIDES[whose]})
+            )
+    groups, title = {probe.name: probe.name.partition("-")[0] for probe in probes}, f"{TITLE} {{seq}}"
+    call = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, seller.number, "{note}"))
+    new = ([base + call.path], _headers(system, seller), call.body, {"id": "id"}, ledger)
+    probes.append(WriteProbe(_NEW, _NEW_RATE, *new, wrote={"title": title}, refused=_REFUSED))
+    run = system.observer.start(ProbePlan(probes, LONGEST_S))
+    customers = Customers(
+        run, ledger, _LEADING, needed_writes=_NEW_NEEDED, titles=_TITLES, groups=groups, system=system
     )
-    customers = _come(system, [probe], ledger)
-
-    def remove() -> None:
-        numbers = [int(one.facts["id"]) for one in customers.attempts(_NEW) if one.ok]
-        system.remove([Listing(one, "", PRICE, who.number) for one in numbers])
-
-    system.clean_up("remove what customers have published", remove)
+    customers.strict = doing == _STRICT
+    system.clean_up("remove what the seller has published", lambda: _remove(customers, seller))
     return customers
-
-
-def _use(system: Svetu, *, strictly: bool = False) -> Customers:
-    """Half of them are invited, half ordinary; each group is judged alone.
-
-    `strictly`: whoever is answered by the monolith in the place of the listings service counts as turned away.
-    """
-    (invited,), (ordinary,) = system.people("invited", 1), system.people("ordinary", 1)
-    one = system.settled_listing(invited)
-    calls = {
-        ("invited", "open"): (invited, OVER_HTTP[OPEN](one), "microservice"),
-        ("invited", "search"): (invited, OVER_HTTP[SEARCH](one), "microservice"),
-        ("invited", "change"): (invited, OVER_HTTP[CHANGE](one), "microservice"),
-        ("ordinary", "open"): (ordinary, OVER_HTTP[OPEN](one), "monolith"),
-        ("ordinary", "search"): (ordinary, OVER_HTTP[SEARCH](one), "monolith"),
-    }
-    probes = [
-        HttpProbe(
-            f"{whose}-{deed}",
-            _RATE,
-            [system.website.base + call.path],
-            _headers(system, who),
-            call.method,
-            call.body,
-            expect_words="" if deed == "change" else one.title,
-            expect_headers={_SIDE: side} if strictly else {},
-        )
-        for (whose, deed), (who, call, side) in calls.items()
-        if not (strictly and deed == "change")
-    ]
-    return _come(system, probes)
 
 
 def _headers(system: Svetu, who: Person) -> Mapping[str, str]:
     return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(who)}"}
 
 
-def _come(system: Svetu, probes: Sequence[ProbeSpec], ledger: str = "") -> Customers:
-    run = system.observer.start(ProbePlan(probes, LONGEST_S))
-    groups = {} if ledger else {one.name: one.name.partition("-")[0] for one in probes}
-    return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=groups, system=system)
+def _remove(customers: Customers, seller: Person) -> None:
+    """What was confirmed and may not be copied yet, and what is stored although nobody was told."""
+    stored = customers.system.stored(MONOLITH, _WRITTEN, f"lg:{customers.ledger}:%")
+    numbers = {int(row["id"]) for row in stored} | {int(one.facts["id"]) for one in customers.attempts(_NEW) if one.ok}
+    customers.system.remove([(seller, Listing(one, "", PRICE, seller.number)) for one in numbers])
 
 
-DOING: Mapping[str, Callable[[Svetu], Customers]] = {
-    "publishing listings": _publish,
-    "using the marketplace": _use,
-    "using both sides of the marketplace": lambda system: _use(system, strictly=True),
-}
+def since_fault(incident: Incident) -> Sequence[Attempt]:
+    """What those got who asked for a listing that exists; ends them."""
+    incident.stop_all()
+    return [one for one in incident.traffic.attempts(*incident.traffic.groups) if one.end >= incident.fault]
 
 
-def come(system: Svetu, doing: str) -> Customers:
-    """Customers who do this all the time, whatever happens to the marketplace."""
-    return DOING[doing](system)
+def deny_no_listing() -> ComplaintMatcher[Sequence[Attempt]]:
+    """Matches when nobody was told that it does not exist, or was shown a page without it."""
+
+    def complaints(attempts: Sequence[Attempt]) -> list[str]:
+        denied = [one for one in attempts if one.status == 404 or "a page without" in one.error]
+        told = [f"an outage looked like a missing listing to {len(denied)} customers"] if denied else []
+        return told if attempts else ["nobody asked"]
+
+    return without_complaints("the listing, or an error, for everybody", complaints)

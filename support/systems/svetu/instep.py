@@ -9,10 +9,10 @@ from support.clients.sql import Row
 from support.components.comparison import differences, plain
 from support.components.incident import end_failures
 from support.matchers import ComplaintMatcher, without_complaints
-from support.systems.svetu.api import LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
+from support.systems.svetu.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
 from support.systems.svetu.market import INVITED, ORDINARY, TABLES, Svetu, market_of
-from support.systems.svetu.visits import Visit
-from support.waiting import throughout
+from support.systems.svetu.visits import OTHER_PICTURES, Visit
+from support.waiting import Deadline, throughout
 from support.world import World
 
 _MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # what each side calls the mark of the main picture
@@ -47,30 +47,38 @@ class InStep:
     different: Sequence[tuple[Row, Row]]  # of the monolith, of the listings service
     index: Sequence[Row] = ()  # what is found and not for sale, or the other way round
     seen: Sequence[Visit] = field(default=())  # how people see the listings of the scenario, on either side
+    apart: Collection[int] = ()  # every listing of which anything differs
 
     def __str__(self) -> str:
         return f"{self.number} listings; {'; '.join(complaints(self)) or 'the same on both sides'}"
 
 
-def look(system: Svetu) -> InStep:
-    """Both databases, the search index, and what people see of the listings that were made in this scenario."""
+def look(system: Svetu, among: Collection[int] | None = None) -> InStep:
+    """Both databases, the search index, and what people see of the listings that were made in this scenario.
+
+    `among`: the only listings that count in databases and index.
+    """
     both = {side: _ALL.format(table=table, main=_MAIN[side]) for side, table in TABLES.items()}
     digests = {
         side: {int(row["id"]): row["digest"] for row in system.stored(side, _DIGESTS.format(all=rows))}
         for side, rows in both.items()
     }
-    old, new = digests[MONOLITH], digests[LISTINGS]
-    other = sorted(one for one in old.keys() & new.keys() if old[one] != new[one])[:_SHOWN]
+    old, new = ({one: told[one] for one in told if among is None or one in among} for told in digests.values())
+    apart = {one for one in old.keys() | new.keys() if old.get(one) != new.get(one)}
+    other = sorted(apart & old.keys() & new.keys())[:_SHOWN]
+    found = system.stored(LISTINGS, _INDEX) if system.own.search_index else []
+    index = [row for row in found if among is None or int(row["id"]) in among]
     rows = {
         side: {int(row["id"]): row for row in system.stored(side, _SOME.format(all=rows), other)} if other else {}
         for side, rows in both.items()
     }
     return InStep(
-        len(old),
+        len(digests[MONOLITH]),
         {LISTINGS: old.keys() - new.keys(), MONOLITH: new.keys() - old.keys()},
         [(rows[MONOLITH][one], rows[LISTINGS][one]) for one in other],
-        system.stored(LISTINGS, _INDEX) if system.own.search_index else (),
+        index,
         [*_seen(system, list(system.made.values())[-_SEEN:])],
+        apart | {int(row["id"]) for row in index},
     )
 
 
@@ -105,13 +113,13 @@ def _cause(old: Row, new: Row) -> str:
     if plain(old["price"]) != plain(new["price"]):
         return f"prices differ between the {MONOLITH} and the {LISTINGS}"
     if old["pictures"] != new["pictures"]:
-        return "the pictures of a listing stand in another order on the other side, or are others"
+        return OTHER_PICTURES
     return "a listing was copied with another content"
 
 
 def _wrongly_seen(visit: Visit) -> list[str]:
     """A removed listing is missing, and nothing finds it; every other one is shown as it is, and is there once."""
-    if "x-fallback" in visit.answer.headers:
+    if HELPED in visit.answer.headers:
         return [f"the {MONOLITH} had to answer for the {LISTINGS}"]
     if [one.get("title") for one in shown(visit.answer)].count(visit.listing.title) > 1:
         return [f"one act of publishing created two listings: {visit.listing.title}"]
@@ -145,9 +153,20 @@ def demand_nothing_copied(world: World, span: float) -> None:
 
 
 def demand_same(world: World, limit: float, *, after_failure: bool = False) -> None:
-    """Raises Broken unless both sides hold the same listings in time; the time may begin with the end of a failure."""
+    """Raises Broken unless both sides hold the same listings in time; the time may begin with the end of a failure.
+
+    What others change meanwhile has its own time, and does not count.
+    """
     if after_failure:
         end_failures(world)
     reason = f"{MONOLITH.capitalize()} and {LISTINGS} do not hold the same listings"
     reason = f"{reason}: changes made during the outage were never copied" if after_failure else reason
-    world.eventually(lambda _: look(market_of(world)), are_the_same(), limit, reason)
+    among: Collection[int] | None = None
+
+    def still(_: Deadline) -> InStep:
+        nonlocal among
+        seen = look(market_of(world), among)
+        among = seen.apart if among is None else among
+        return seen
+
+    world.eventually(still, are_the_same(), limit, reason)

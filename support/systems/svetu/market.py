@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+import contextlib
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from decimal import Decimal
 from functools import cached_property, partial
+from typing import Any
 
 from hamcrest import equal_to
 
@@ -14,39 +16,48 @@ from support.clients import jwt
 from support.clients.answers import answered
 from support.clients.grpc import GrpcService
 from support.clients.http import Answer, Call
-from support.clients.sql import Row
+from support.clients.sql import QuestionFailed, Row
 from support.components.configuration.changed import change
 from support.components.installation import InsideWay, Installation
+from support.components.postgres import tables
 from support.components.postgres.cluster import Postgres
 from support.components.traffic import Traffic
+from support.components.web.logs import parsed
 from support.components.web.metrics import figures_of
 from support.expect import expect
 from support.systems.svetu import api, customers
-from support.systems.svetu.api import LISTINGS, MONOLITH, PUBLISH, REMOVE, Listing
+from support.systems.svetu.api import COPIER, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
 from support.systems.svetu.reasons import REASONS
 from support.systems.svetu.settings import Own
-from support.waiting import Deadline, Unknown
+from support.waiting import Broken, Deadline, Unknown, eventually
 from support.world import World
 
 DATABASES = {MONOLITH: "monolith database", LISTINGS: "listings database"}
 TABLES = {MONOLITH: "marketplace_listings", LISTINGS: "listings"}
-ORDINARY, INVITED, STAFF, SIMILAR, DIRECT = "ordinary", "invited", "staff", "similar", "direct"  # kinds of people
+# Kinds of people.
+ORDINARY, INVITED, STAFF, SIMILAR, DIRECT = "ordinary", "invited", "staff", "similar", "direct"
+VISITOR, MIXED = "visitor", "mixed"
+SWITCH = "USE_MARKETPLACE_MICROSERVICE"
+BREAKER = "marketplace_circuit_breaker_state"  # a figure of each instance of the monolith; 0: closed
 _STAFF = 900_000  # numbers of staff begin above those of all customers
 _AT_ONCE = 8  # requests at the same time where nobody waits for them
 _COPIED_S = 5.0  # seconds in which either side is promised to have what the other one has
-# How long a failing service is left alone: as ordered. It is delivered with a shorter pause.
-_PATIENCE = {"MARKETPLACE_CB_TIMEOUT": "30s"}
+_RECENT_S = 120  # seconds of log that are read: the requests of a scenario are younger
 _SIGNED_IN = timedelta(hours=2)  # longer than any scenario
+# Not what scenarios have published beside this one: they will change and remove it.
 _FOR_SALE = """
-SELECT id, title, price, user_id, description FROM marketplace_listings l
-WHERE storefront_id IS NULL AND status = 'active' AND NOT is_deleted AND (NOT %s OR EXISTS
-  (SELECT FROM listing_images WHERE listing_id = l.id)) ORDER BY id LIMIT 100
+SELECT id, title, price, user_id, description, storefront_id,
+  (SELECT array_agg(url ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS pictures,
+  (SELECT array_agg(is_main ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS main
+FROM marketplace_listings l
+WHERE (storefront_id IS NOT NULL) = %s AND status = 'active' AND NOT is_deleted AND title NOT LIKE %s
+  AND (NOT %s OR EXISTS (SELECT FROM listing_images WHERE listing_id = l.id)) ORDER BY id LIMIT 100
 """
 
 
 @dataclass(frozen=True, slots=True)
 class Person:
-    """Somebody at the marketplace, by the number of the account."""
+    """Somebody at the marketplace, by the number of the account; 0 is a visitor, who is not signed in."""
 
     number: int
     staff: bool = False
@@ -67,16 +78,23 @@ class Svetu(Installation):
         super().__init__(world)
         self.published: dict[Person, Listing] = {}  # the latest of each, as it must be now
         self.made: dict[int, Listing] = {}  # all of them
-        self._eventually, self._sign_ins = world.eventually, dict[Person, str]()
+        self.settings: dict[str, str] = {}  # of the monolith, as far as this scenario has changed them
+        # Whether everybody asks the same instance of the monolith: each has a circuit breaker of its own.
+        self.at_one_instance = False
+        self._eventually, self._sign_ins, self._sellers = world.eventually, dict[Person, str](), dict[int, Person]()
 
     def people(self, kind: str, number: int) -> list[Person]:
         """So many people of a kind; the same ones each time, and one of them several times when there are too few."""
+        if kind == MIXED:
+            each = [self.people(one, number) for one in (INVITED, STAFF, ORDINARY)]
+            return [each[one % len(each)][one // len(each)] for one in range(number)]
         invited = self.own.invited
         ordinary = [one for one in range(1, 1001 + len(invited)) if one not in invited]
         known = {
             INVITED: [Person(one) for one in invited],
             STAFF: [Person(_STAFF + one, staff=True) for one in range(number)],
             SIMILAR: [Person(int(f"1{one}")) for one in invited],
+            VISITOR: [Person(0)],
             DIRECT: [Person(one, direct=True) for one in ordinary],
         }.get(kind) or [Person(one) for one in ordinary]
         return [known[one % len(known)] for one in range(number)]
@@ -84,19 +102,28 @@ class Svetu(Installation):
     def keep(self, who: Person, listing: Listing) -> None:
         """Somebody's latest listing as it must be now; it is removed after the scenario."""
         if not self.made:
-            self.clean_up("remove what customers have published", lambda: self.remove(self.made.values()))
+            self.clean_up("remove what customers have published", self._remove_made)
         self.published[who] = self.made[listing.id] = listing
+        self._sellers[listing.id] = who
+
+    def _remove_made(self) -> None:
+        self.remove([(self._sellers[one.id], one) for one in self.made.values() if not one.removed])
+
+    def publish(self, who: Person, one: Listing) -> Listing:
+        """The same listing with its number. Raises Broken when it is not confirmed."""
+        (answer,) = self.ask([(who, who.call(PUBLISH, one))])
+        expect(answer, answered(200, 201), "A listing was not published, and nothing was broken on purpose")
+        self.keep(who, one := replace(one, id=int(api.shown(answer)[0]["id"])))
+        return one
 
     def settled_listing(self, who: Person) -> Listing:
         """A new listing that both sides know, and the search, too. Raises Broken when one of them does not get it."""
-        one = api.new_listing(who.number)
-        (answer,) = self.ask([(who, who.call(PUBLISH, one))])
-        expect(answer, answered(200, 201), "A listing was not published before anything was broken")
-        self.keep(who, one := replace(one, id=int(api.shown(answer)[0]["id"])))
+        one = self.publish(who, api.new_listing(who.number))
         places = [(side, f"{table} WHERE id") for side, table in TABLES.items()]
         searched = [(LISTINGS, "search_documents WHERE listing_id")] if self.own.search_index else []
         for side, place in [*places, *searched]:
-            reason = f"Nothing was broken on purpose, but what is published does not arrive in the {side}"
+            whence = MONOLITH if side == LISTINGS else LISTINGS
+            reason = f"What is published in the {whence} does not arrive in the {side}, or cannot be found there"
             look = partial(self._number_of, side, f"SELECT 1 FROM {place} = {one.id}")  # noqa: S608
             self._eventually(look, equal_to(1), _COPIED_S, reason)
         return one
@@ -104,29 +131,68 @@ class Svetu(Installation):
     def _number_of(self, side: str, statement: str, _: Deadline) -> int:
         return len(self.stored(side, statement))
 
-    def remove(self, listings: Iterable[Listing]) -> None:
-        """Their sellers take them away. Raises Broken when one stays."""
-        there = [(who := Person(one.seller), who.call(REMOVE, one)) for one in listings if not one.removed]
-        for answer in self.ask(there, _AT_ONCE):
-            expect(answer, answered(200, 404), "A listing cannot be removed")
+    def remove(self, listings: Iterable[tuple[Person, Listing]]) -> None:
+        """Their sellers take them away. Raises Broken when that is refused.
+
+        One that their side does not know may still be on its way there; one that never arrives is left alone.
+        """
+        left = list(listings)
+
+        def unknown(_: Deadline) -> int:
+            for direct in (False, True):
+                some = [(who, one) for who, one in left if who.direct is direct]
+                answers = self.ask([(who, who.call(REMOVE, one)) for who, one in some], _AT_ONCE)
+                for pair, answer in zip(some, answers, strict=True):
+                    if answer.status == 200:  # the only status of a removal
+                        left.remove(pair)
+                    elif answer.status != 404:
+                        refused.append(answer)
+            return 0 if refused else len(left)
+
+        refused: list[Answer] = []
+        with contextlib.suppress(Broken):
+            eventually(unknown, equal_to(0), _COPIED_S, "Every listing must be removed")
+        for answer in refused:
+            expect(answer, answered(200), "A listing cannot be removed")
 
     @cached_property
     def own(self) -> Own:
         """What the profile says of the marketplace alone."""
         return Own.model_validate(self.profile.own)
 
+    @cached_property
+    def rollout(self) -> Mapping[str, str]:
+        """The settings of the roll-out, as the operator has chosen them."""
+        return dict(self.cluster.get("configmaps", self.own.rollout, self.namespace).get("data", {}))
+
+    def set(self, world: World, settings: Mapping[str, str], what: str) -> None:
+        """The monolith works with these settings, too, until the scenario ends; whoever copies, with its switch."""
+        before = {**self.rollout, **self.settings}.get(SWITCH) == "true"
+        self.settings |= settings
+        change(world, MONOLITH, self.settings, what)
+        if SWITCH in settings and before != (settings[SWITCH] == "true"):
+            change(world, COPIER, {SWITCH: settings[SWITCH]}, what)
+
+    @property
+    def door(self) -> InsideWay:
+        """Where customers find the monolith."""
+        pods = self.parts.ready_pods(MONOLITH) if self.at_one_instance else []
+        return self.instance(min(pods, key=lambda pod: pod.name), MONOLITH) if pods else self.website
+
     def way_to(self, side: str) -> GrpcService | InsideWay:
         """Through its Service; without its database it is out of service, and only asked at its own address."""
         away = not self.parts.ready_pods(DATABASES[side])
         alone = next((pod for pod in self.parts.pods(side) if away and not pod.leaving), None)
         if side == MONOLITH:
-            return self.instance(alone, side) if alone else self.website
+            return self.instance(alone, side) if alone else self.door
         service = next(iter(self.profile.entry(side).services))
         base = f"http://{alone.ip if alone else f'{service}.{self.namespace}'}:{self.profile.entry(side).grpc}"
         return GrpcService(self.observer, base, api.DESCRIPTIONS, api.SERVICE, self.run)
 
     def sign_in(self, person: Person, **otherwise: object) -> str:
-        """A genuine sign-in, or one that says something else."""
+        """A genuine sign-in, or one that says something else; none for a visitor."""
+        if not person.number:
+            return ""
         if otherwise or person not in self._sign_ins:
             claims = {
                 "iss": "svetu",
@@ -160,13 +226,25 @@ class Svetu(Installation):
         database = self.the(Postgres, DATABASES[side])
         return database.sql.ask(database.leader_address, statement, list(params))
 
-    def for_sale(self, *, with_pictures: bool = False) -> Sequence[Listing]:
-        """Private listings that were there before. Raises Unknown when there are none."""
-        rows = self.stored(MONOLITH, _FOR_SALE, with_pictures)
+    def events(self, part: str, event: str) -> list[Mapping[str, Any]]:
+        """The lines of one kind that the instances of a part have written into their logs lately."""
+        container, pods = self.profile.entry(part).container, self.parts.ready_pods(part)
+        logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods]
+        lines = [parsed(line) for text in logs for line in text.splitlines() if f'"{event}"' in line]
+        return [line for line in lines if line.get("event") == event]
+
+    def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False) -> Sequence[Listing]:
+        """Listings of others, private ones unless those of shops are meant. Raises Unknown when there are none."""
+        rows = self.stored(MONOLITH, _FOR_SALE, of_shops, f"{TITLE} %", with_pictures)
         if not rows:
-            raise Unknown("no private listing is for sale")
+            raise Unknown("no such listing is for sale")
         return [
-            Listing(row["id"], row["title"], Decimal(row["price"]), row["user_id"], row["description"]) for row in rows
+            Listing(
+                *(row["id"], row["title"], Decimal(row["price"]), row["user_id"], row["description"]),
+                pictures=list(zip(row["pictures"] or (), row["main"] or (), strict=True)),
+                of_shop=of_shops,
+            )
+            for row in rows
         ]
 
     def customers(self, doing: str) -> Traffic:
@@ -174,18 +252,37 @@ class Svetu(Installation):
         return customers.come(self, doing)
 
     def unserved(self) -> list[str]:
-        """See Installation: an instance of the monolith that has no connection to the listings service."""
-        told = {pod.name: figures_of(self, MONOLITH, pod) for pod in self.parts.ready_pods(MONOLITH)}
-        apart = [name for name, figures in told.items() if not figures.get("marketplace_microservice_connected")]
-        return [f"{name} is not connected to the listings service" for name in apart]
+        """See Installation: an instance of the monolith that does not call the listings service.
+
+        A circuit breaker closes only by requests, so one is made.
+        """
+        found = []
+        for pod in self.parts.ready_pods(MONOLITH):
+            figures = figures_of(self, MONOLITH, pod)
+            if not figures.get("marketplace_microservice_connected"):
+                ready = " again although it is ready" if self.parts.ready_pods(LISTINGS) else ""
+                found.append(f"the monolith did not connect to the listings service{ready} ({pod.name})")
+            elif figures.get(BREAKER):
+                found.append(f"the circuit breaker of {pod.name} is not closed")
+                signed = {"Authorization": f"Bearer {self.sign_in(self.people(INVITED, 1)[0])}"}
+                self.instance(pod, MONOLITH).ask(replace(api.search(query=TITLE), headers=signed))
+        return found
+
+    def damage(self) -> Sequence[str]:
+        """See Installation: of those databases that answer."""
+        found: list[str] = []
+        for name in DATABASES.values():
+            with contextlib.suppress(QuestionFailed):
+                found += tables.differences(self.the(Postgres, name))
+        return found
 
     def lead_through_proxy(self, world: World, service: str) -> None:
         """See Installation: the monolith calls the listings service directly, and judges it by that connection."""
         proxy = self.profile.fault_proxy
         if proxy is None:
             raise Unknown("the profile names no fault proxy")
-        there = {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}", **_PATIENCE}
-        change(world, MONOLITH, there, "calls through the fault proxy")
+        self.at_one_instance = True
+        self.set(world, {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}"}, "calls through the proxy")
 
 
 def market_of(world: World) -> Svetu:

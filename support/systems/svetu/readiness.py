@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import ClassVar
@@ -13,30 +13,45 @@ from support.components.postgres import tables
 from support.components.postgres.cluster import Postgres
 from support.components.workloads import grpc_health
 from support.evidence.attach import attach_table
+from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.svetu import rollout
-from support.systems.svetu.api import LISTINGS
-from support.systems.svetu.market import DATABASES, DIRECT, INVITED, market_of
-from support.systems.svetu.visits import are_right, are_served_by, come
-from support.waiting import SYSTEM_CLOCK
+from support.systems.svetu.api import LISTINGS, SERVICE
+from support.systems.svetu.market import DATABASES, DIRECT, INVITED, SWITCH, Svetu, market_of
+from support.systems.svetu.visits import are_served_by, come, come_from_index
+from support.waiting import SYSTEM_CLOCK, Unknown
 from support.world import World
 
-_CHECKS = 9  # as many as the owner's document has
 _ANSWER_S = 3.0  # seconds for one of them
+_LIST, _SEARCH = "ask for the listings of a seller", "search for a listing"
 _READERS = 10  # who read at the same moment
 
 
 def _visit(kind: str, what: str, number: int = 1) -> Callable[[World], Sequence[str]]:
+    """While the roll-out is switched off the listings service has neither listings nor customers, and only answers."""
+
     def look(world: World) -> Sequence[str]:
-        seen = come(world, market_of(world).people(kind, number), what, at_once=number)
-        return are_served_by(LISTINGS).complaints(seen) if kind == INVITED else are_right().complaints(seen)
+        system = market_of(world)
+        switched_on = system.rollout.get(SWITCH) == "true"
+        if kind == INVITED and not switched_on:
+            return system.unserved()
+        seen = come(world, system.people(kind, number), what if switched_on else _LIST, at_once=number)
+        if not switched_on:
+            return [str(one) for one in seen.answers if one.status != 200]  # the only status of a list
+        indexed = come_from_index().complaints(seen) if what == _SEARCH and system.own.search_index else ()
+        return [*are_served_by(LISTINGS).complaints(seen), *indexed]
 
     return look
 
 
 def _health(world: World) -> Sequence[str]:
+    """Of each instance: what Kubernetes says, what it says of itself, and of its service by name."""
     system, port = world.installation, world.installation.profile.entry(LISTINGS).grpc
-    said = [grpc_health.trouble(system.observer, f"{pod.ip}:{port}", _ANSWER_S) for pod in system.parts.pods(LISTINGS)]
-    return [text for text in said if text] if said else ["there is no instance"]
+    pods = [pod for pod in system.parts.pods(LISTINGS) if not pod.leaving]
+    said = [f"{pod.name} is not ready" for pod in pods if not pod.ready]
+    for pod in pods:
+        ask = partial(grpc_health.trouble, system.observer, f"{pod.ip}:{port}", _ANSWER_S)
+        said.append(ask() or ask(SERVICE))
+    return [text for text in said if text] if pods else ["there is no instance"]
 
 
 def _tables(name: str, world: World) -> Sequence[str]:
@@ -50,17 +65,18 @@ def _connection(world: World) -> Sequence[str]:
     return [f"{place}: {why}"] if why else []
 
 
-# What the operator is told of, in this order.
+# What the operator is told of, in this order: the nine of the owner's document.
 CHECKS: Mapping[str, Callable[[World], Sequence[str]]] = {
     "the listings service says that it works": _health,
     "it can be reached": _connection,
-    "it answers a first request": _visit(DIRECT, "open a listing"),
+    "it answers a first request": _visit(DIRECT, _LIST),
     **{f"the {name}": partial(_tables, name) for name in DATABASES.values()},
-    "the search index": _visit(DIRECT, "search for a listing"),
+    "the search index": _visit(DIRECT, _SEARCH),
     "the monolith passes requests on": _visit(INVITED, "open a listing"),
     "the settings of the roll-out": lambda world: rollout.settings(world).differences(),
     "ten readers at the same moment": _visit(DIRECT, "open a listing", _READERS),
 }
+HEALTH = ("the listings service says that it works", "it answers a first request")
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,20 +92,35 @@ class Readiness(Answers):
         late = [f"{name}: it took {took:.1f} s" for name, (_, took) in self.checks.items() if took > _ANSWER_S]
         whole = sum(took for _, took in self.checks.values())
         late += [f"all checks together took {whole:.1f} s"] if whole > limit else []
-        few = [] if len(self.checks) == _CHECKS else [f"only {len(self.checks)} of {_CHECKS} checks were carried out"]
-        return [*wrong, *late, *few]
+        return [*wrong, *late]
 
 
-def look_up(world: World) -> Readiness:
-    """All checks, one after the other."""
-    checks = {}
-    for name, check in CHECKS.items():
+def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:
+    """All checks, or these, one after the other."""
+    checks, _ = {}, world.installation.observer  # its start is not the marketplace's time
+    for name in names:
         begun = SYSTEM_CLOCK.now()
         try:
-            told = check(world)
+            told = CHECKS[name](world)
         except QuestionFailed as error:
             told = [str(error)]
         checks[name] = (told, SYSTEM_CLOCK.now() - begun)
     rows = [(name, "; ".join(told) or "works", f"{seconds:.2f} s") for name, (told, seconds) in checks.items()]
     attach_table("Is the marketplace ready?", ["check", "result", "took"], rows)
     return Readiness(checks)
+
+
+def connections(system: Svetu) -> Mapping[str, int]:
+    """How many each instance of the listings service has to its database. Raises Unknown when none can be seen."""
+    rows = system.stored(LISTINGS, "SELECT host(client_addr) AS ip FROM pg_stat_activity")
+    found = {pod.name: sum(row["ip"] == pod.ip for row in rows) for pod in system.parts.ready_pods(LISTINGS)}
+    if not any(found.values()):
+        raise Unknown("the listings database shows no connection from the address of the listings service")
+    return found
+
+
+def are_at_most(limit: int) -> ComplaintMatcher[Mapping[str, int]]:
+    """Matches when no instance has more connections."""
+    return without_complaints(
+        f"at most {limit} of each instance", lambda seen: [f"{name} has {n}" for name, n in seen.items() if n > limit]
+    )

@@ -12,22 +12,18 @@ from hamcrest import equal_to
 from support.components.comparison import differences
 from support.components.configuration.changed import change
 from support.components.looked_up import Agreement
-from support.components.web.logs import parsed
 from support.components.web.metrics import figures_of
 from support.components.web.request_logs import read_request_logs
 from support.evidence.attach import attach_table
+from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
-from support.systems.svetu.api import COPIER, LISTINGS, MONOLITH
-from support.systems.svetu.market import ORDINARY, Person, Svetu, market_of
-from support.systems.svetu.visits import Visits, come
+from support.systems.svetu.api import LISTINGS, MONOLITH
+from support.systems.svetu.market import MIXED, SWITCH, Person, market_of
+from support.systems.svetu.visits import Visits, are_right, are_served_by, come
 from support.waiting import Broken, Deadline, Unknown
 from support.world import World
 
-_SWITCH, _SHARE, _INVITED = (
-    "USE_MARKETPLACE_MICROSERVICE",
-    "MARKETPLACE_ROLLOUT_PERCENT",
-    "MARKETPLACE_CANARY_USER_IDS",
-)
+_SHARE = "MARKETPLACE_ROLLOUT_PERCENT"
 # How far the roll-out is, in the words of the features: the main switch, and the share of customers.
 STAGES: Mapping[str, tuple[str, str]] = {
     "switched off": ("false", "0"),
@@ -36,13 +32,18 @@ STAGES: Mapping[str, tuple[str, str]] = {
 _NEAR = 0.1  # of the announced share by which the number of moved customers may differ
 _WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows; usually well below one
 _AT_ONCE = 8  # customers who come at the same moment
+_REGULAR, _OFTEN = Person(12345), 100  # the customer of the owner's document who comes again and again, and how often
 
 
-def set_stage(world: World, stage: tuple[str, str], *parts: str) -> None:
-    """The monolith and whoever copies listings, or only these parts, work with this stage."""
+def set_stage(world: World, stage: tuple[str, str]) -> None:
+    """The marketplace works with this switch and share until the scenario ends."""
     switch, share = stage
-    for part in parts or (MONOLITH, COPIER):
-        change(world, part, {_SWITCH: switch, _SHARE: share}, f"the switch {switch}, a share of {share} %")
+    market_of(world).set(world, {SWITCH: switch, _SHARE: share}, f"the switch {switch}, a share of {share} %")
+
+
+def set_pause(world: World, seconds: float) -> None:
+    """The monolith leaves a failing listings service alone for so long, until the scenario ends."""
+    market_of(world).set(world, {"MARKETPLACE_CB_TIMEOUT": f"{seconds:g}s"}, f"a pause of {seconds:g} s after failures")
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +56,8 @@ class Step:
     moved: Collection[Person]  # who were answered by the listings service
     arrived: int  # requests that it has in its log
     refused: bool  # whether the monolith's log names the share as one that it cannot use
+    wavering: bool = False  # whether one who came again and again was answered by both sides
+    shops_moved: bool = False  # whether the listings service was to answer for the listing of a shop
 
     @property
     def mistyped(self) -> bool:
@@ -79,17 +82,31 @@ class Steps:
     steps: Sequence[Step]
 
 
-def grow(world: World, number: int, table: Any) -> Steps:
-    """So many ordinary customers open a listing each after every change that the table names."""
+def grow(world: World, kind: str, number: int, table: Any) -> Steps:
+    """So many people of a kind open a listing each after every change that the table names.
+
+    Only the monolith is changed: what is copied meanwhile does not matter. Raises Broken when somebody gets no listing.
+    """
     if table is None or set(table.headings) != {"switch", "share"}:
         raise Unknown("the sentence needs a table with the columns switch and share")
     system, steps = market_of(world), []
     for row in table:
-        set_stage(world, (row["switch"], row["share"]), MONOLITH)
-        seen = come(world, system.people(ORDINARY, number), "open a listing", _AT_ONCE)
-        moved = {one.who for one in seen.visits if one.side == LISTINGS}
-        people, arrived = {one.who for one in seen.visits if one.side}, _arrived(world, seen, len(moved))
-        steps.append(Step(row["switch"], row["share"], people, moved, arrived, _is_refused(system, row["share"])))
+        switch, share = row["switch"], row["share"]
+        change(world, MONOLITH, {SWITCH: switch, _SHARE: share}, f"the switch {switch}, a share of {share} %")
+        seen = come(world, system.people(kind, number), "open a listing", _AT_ONCE)
+        expect(seen, are_right(), f"Customers did not get their listing at a share of {share} %")
+        moved = [one.who for one in seen.visits if one.side == LISTINGS]
+        regular = come(world, [_REGULAR] * _OFTEN, "open a listing", _AT_ONCE).visits
+        shop = come(world, system.people(MIXED, 3), "open a listing of a shop")  # one of each kind
+        refused = [one for one in system.events(MONOLITH, "setting_rejected") if one.get("name") == _SHARE]
+        steps.append(
+            Step(
+                *(switch, share, [one.who for one in seen.visits], moved, _arrived(world, seen, len(moved))),
+                refused=any(str(one.get("value")) == share for one in refused),
+                wavering=len({one.side for one in regular}) > 1,
+                shops_moved=not are_served_by(MONOLITH).matches(shop),
+            )
+        )
     attach_table("Who was moved", ["change"], [(str(one),) for one in steps])
     return Steps(steps)
 
@@ -102,13 +119,8 @@ def _arrived(world: World, seen: Visits, expected: int) -> int:
 
     with contextlib.suppress(Broken):
         world.eventually(look, equal_to(expected), _WRITTEN_S, "The log must have every request")
+        return expected
     return look(Deadline(_WRITTEN_S))
-
-
-def _is_refused(system: Svetu, share: str) -> bool:
-    logs = [system.cluster.logs(system.namespace, pod.name) for pod in system.parts.ready_pods(MONOLITH)]
-    told = [parsed(line) for text in logs for line in text.splitlines() if '"setting_rejected"' in line]
-    return any(one.get("name") == _SHARE and str(one.get("value")) == share for one in told)
 
 
 def _of_all(promise: str, judge: Callable[[Step], list[str]]) -> ComplaintMatcher[Steps]:
@@ -144,6 +156,8 @@ def move_the_announced_share() -> ComplaintMatcher[Steps]:
     def judge(step: Step) -> list[str]:
         wanted, moved, all_ = step.announced, len(step.moved), len(step.people)
         allowed = 0 if wanted in (0, all_) else wanted * _NEAR
+        if step.shops_moved:
+            return ["the listing of a shop was not served by the monolith"]
         if abs(moved - wanted) > allowed:
             return [f"{'fewer' if moved < wanted else 'more'} customers were moved than announced: {wanted:.0f}"]
         return [] if step.arrived == moved else [f"the listings service itself has counted {step.arrived}"]
@@ -152,14 +166,15 @@ def move_the_announced_share() -> ComplaintMatcher[Steps]:
 
 
 def keep_who_was_moved() -> ComplaintMatcher[Steps]:
-    """Matches when nobody who was moved went back while the share grew, whatever was restarted."""
+    """Matches when nobody changed sides but those whom a larger share moved, whatever was restarted."""
 
     def complaints(seen: Steps) -> list[str]:
         pairs = [(a, b) for a, b in zip(seen.steps, seen.steps[1:], strict=False) if a.announced <= b.announced]
-        back = [len(set(a.moved) - set(b.moved)) for a, b in pairs]
+        back = [len({*a.moved} ^ {*b.moved} if a.share == b.share else {*a.moved} - {*b.moved}) for a, b in pairs]
         if not any(a.moved for a, _ in pairs):
             raise Unknown("nobody was moved who could have gone back")
-        return [f"customers changed sides after a restart: {max(back)}"] if max(back) else []
+        both = [f"one customer was served by both sides in turn ({step})" for step in seen.steps if step.wavering]
+        return [*([f"customers changed sides after a restart: {max(back)}"] if max(back) else []), *both]
 
     return without_complaints("whoever was moved stays moved", complaints)
 
@@ -195,9 +210,8 @@ class Settings(Agreement):
 def settings(world: World) -> Settings:
     """What was chosen, and what is in force."""
     system = market_of(world)
-    chosen = system.cluster.get("configmaps", system.own.rollout, system.namespace).get("data", {})
-    share = chosen.get(_SHARE, "")
-    wanted = (chosen.get(_SWITCH) == "true", int(share) if share.isdecimal() else 0, len(system.own.invited))
+    share = system.rollout.get(_SHARE, "")
+    wanted = (system.rollout.get(SWITCH) == "true", int(share) if share.isdecimal() else 0, len(system.own.invited))
     told = [figures_of(system, MONOLITH, pod) for pod in system.parts.ready_pods(MONOLITH)]
     in_force = [{what: one.get(figure, 0) for what, figure in _IN_FORCE.items()} for one in told]
     unread = max((one.get("settings_unread", 0) for one in told), default=0)

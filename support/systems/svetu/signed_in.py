@@ -12,7 +12,7 @@ from support.components.calls.proxy import proxy_of
 from support.components.comparison import differences
 from support.components.refusals import Attempt, Tried, mistakes_of
 from support.matchers import ComplaintMatcher, without_complaints
-from support.systems.svetu.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, Listing
+from support.systems.svetu.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing
 from support.systems.svetu.market import DIRECT, INVITED, ORDINARY, TABLES, Person, Svetu, market_of
 from support.systems.svetu.visits import Visits
 from support.waiting import Deadline, Unknown
@@ -87,7 +87,7 @@ def enter_mistakes(world: World, table: Any) -> Attempt:
     mark = f"With a mistake, by {world.scenario} of {system.run}"
     for name in mistakes_of(table, _MISTAKES):
         for (who,) in (system.people(kind, 1) for kind in (ORDINARY, INVITED, DIRECT)):
-            call = who.call(PUBLISH, Listing(0, "Lamp", PRICE, who.number, mark))
+            call = who.call(PUBLISH, Listing(0, f"{TITLE} 1", PRICE, who.number, mark))
             (answer,) = system.ask([(who, replace(call, body={**call.body, **_MISTAKES[name]}))])
             tried.append(Tried(f"a listing with {name}", answer))
 

@@ -6,12 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from support.components.web.logs import parsed
 from support.components.web.metrics import CountedTraffic, ExpectedRise, read_while
 from support.components.web.request_logs import read_request_logs
 from support.matchers import ComplaintMatcher, without_complaints
-from support.systems.svetu.api import LISTINGS, MONOLITH
-from support.systems.svetu.market import INVITED, ORDINARY, STAFF, Svetu, market_of
+from support.systems.svetu.api import HELPED, LISTINGS, MONOLITH, SIDE
+from support.systems.svetu.market import INVITED, ORDINARY, STAFF, market_of
 from support.systems.svetu.visits import Visit, Visits, come
 from support.world import World
 
@@ -40,7 +39,7 @@ class Told:
     arrived: frozenset[str]  # requests that the listings service has in its log
 
     def __str__(self) -> str:
-        return f"{len(self.lines)} of {len(self.requests)} requests in the log of the {MONOLITH}"
+        return f"{len(self.requests)} requests, {len(self.arrived)} of them in the log of the {LISTINGS}"
 
 
 def come_all(world: World) -> CountedTraffic:
@@ -54,12 +53,15 @@ def come_all(world: World) -> CountedTraffic:
 
     readings = read_while(system, MONOLITH, work())
     world.things.put(Everybody(seen))
-    helped = sum("x-fallback" in one.headers for visits in seen.values() for one in visits.answers)
+    helped = sum(HELPED in one.headers for visits in seen.values() for one in visits.answers)
     routes = [
         ExpectedRise(f"{whose} requests to the {to}", _EACH, "marketplace_route_total", partial(_is, to, whose))
         for to, whose, _ in _RULES.values()
     ]
-    return CountedTraffic([*routes, ExpectedRise("helps", helped, "marketplace_fallback_total")], readings)
+    return CountedTraffic(
+        [*routes, ExpectedRise("answers in place of the listings service", helped, "marketplace_fallback_total")],
+        readings,
+    )
 
 
 def _is(to: str, whose: str, labels: Mapping[str, str]) -> bool:
@@ -72,13 +74,7 @@ def read(world: World) -> Told:
     requests = [(one, *_RULES[kind][::2]) for kind, visits in seen.items() for one in visits.visits]
     everybody = Visits("", [one.answer for one, *_ in requests])
     arrived = read_request_logs(system, everybody, [LISTINGS]).known_to(LISTINGS)
-    return Told(requests, _lines(system, everybody.ids), arrived)
-
-
-def _lines(system: Svetu, wanted: frozenset[str]) -> Mapping[str, Mapping[str, object]]:
-    logs = [system.cluster.logs(system.namespace, pod.name) for pod in system.parts.ready_pods(MONOLITH)]
-    lines = [parsed(line) for text in logs for line in text.splitlines() if '"served_side"' in line]
-    return {str(line["request_id"]): line for line in lines if line.get("request_id") in wanted}
+    return Told(requests, {str(line.get("request_id")): line for line in system.events(MONOLITH, "request")}, arrived)
 
 
 def is_true() -> ComplaintMatcher[Told]:
@@ -89,7 +85,7 @@ def is_true() -> ComplaintMatcher[Told]:
 def _wrong(told: Told) -> Iterator[str]:
     for visit, side, reason in told.requests:
         number = visit.answer.request_id
-        line, answered = told.lines.get(number, {}), visit.answer.headers.get("x-served-side")
+        line, answered = told.lines.get(number, {}), visit.answer.headers.get(SIDE)
         if side == "monolith" and number in told.arrived:
             yield f"requests reached the {LISTINGS} although the roll-out does not allow it: {number}"
         elif (number in told.arrived) != (answered == "microservice"):

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import logging
+import os
 import signal
 import time
 from collections.abc import Awaitable, Callable, Iterator
@@ -32,6 +33,7 @@ SECONDS = Histogram(
 )
 UNREAD = Gauge("settings_unread", "Settings that nobody reads")
 SABOTAGE = Gauge("sabotage_active", "Deliberate defects that are switched on", ["word"])
+Gauge("process_threads", "Threads, also those of libraries").set_function(lambda: len(os.listdir("/proc/self/task")))
 PAGES = ("/livez", "/readyz", "/metrics")
 EXTRA = b'"x-more":{"nobody":"asked"},'  # what EXTRA_FIELDS puts first into every JSON object
 FINISHING_S = 5  # seconds for requests that are still open at the end; with `drain_s` well below a pod's grace of 15

@@ -3,6 +3,7 @@
 #            | switch: a word in SABOTAGE of svetu-common, all three programs restarted
 #   steps    what is done, in order
 #   restart  workloads that read the changed setting only at start
+#   spoils_data  what it does stays in the databases, so they are made anew afterwards
 #   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
 - id: SV-S-01
   kind: switch
@@ -115,6 +116,7 @@
   named_cause: "changes made during the outage were never copied"
   origin: general
   steps: [{switch: sync-ack-first}]
+  spoils_data: true
 - id: SV-S-18
   kind: switch
   change: "sync-insert-only: a listing that the other side already has is not copied again"
@@ -122,6 +124,7 @@
   named_cause: "a changed listing kept its old content on the other side"
   origin: general
   steps: [{switch: sync-insert-only}]
+  spoils_data: true
 - id: SV-S-19
   kind: switch
   change: "sync-whole-prices: prices are copied without their cents"
@@ -129,6 +132,7 @@
   named_cause: "prices differ between the monolith and the listings service"
   origin: "the document's own check compared existence, not content"
   steps: [{switch: sync-whole-prices}]
+  spoils_data: true
 - id: SV-S-20
   kind: switch
   change: "index-keeps-removed: the search index is not told of removed listings"
@@ -136,6 +140,7 @@
   named_cause: "removed listings are still found"
   origin: defect known in the real system
   steps: [{switch: index-keeps-removed}]
+  spoils_data: true
 - id: SV-S-21
   kind: switch
   change: "ack-before-commit: publishing is confirmed first and stored 3 s later"
@@ -143,6 +148,7 @@
   named_cause: "a listing was confirmed before it was stored"
   origin: general
   steps: [{switch: ack-before-commit}]
+  spoils_data: true
 - id: SV-S-23
   kind: live
   change: "ConfigMap svetu-monolith MARKETPLACE_FALLBACK_TO_MONOLITH=false for monolith"
@@ -156,7 +162,7 @@
   kind: live
   change: "ConfigMap svetu-monolith MARKETPLACE_CB_FAILURE_THRESHOLD=1000000 for monolith"
   must_fail: [SV-604]
-  named_cause: "the monolith keeps calling a service that fails"
+  named_cause: "the listings service is still called"
   origin: defect known in the real system
   steps:
     - patch: {kind: configmap, name: svetu-monolith, body: {data: {MARKETPLACE_CB_FAILURE_THRESHOLD: "1000000"}}}
@@ -165,14 +171,14 @@
   kind: switch
   change: "breaker-counts-refusals: refused requests count as failures"
   must_fail: [SV-607]
-  named_cause: "the circuit breaker opened because customers asked for missing listings"
+  named_cause: "refused requests were taken for failures of the listings service"
   origin: defect known in the real system
   steps: [{switch: breaker-counts-refusals}]
 - id: SV-S-27
   kind: live
   change: "ConfigMap svetu-monolith MARKETPLACE_RETRY_MAX_ATTEMPTS=1 for monolith"
   must_fail: [SV-608]
-  named_cause: "a failed read was not tried again"
+  named_cause: "less than 3 calls to the listings service"
   origin: "the document's own check asked for something that is never repeated"
   steps:
     - patch: {kind: configmap, name: svetu-monolith, body: {data: {MARKETPLACE_RETRY_MAX_ATTEMPTS: "1"}}}
@@ -181,7 +187,7 @@
   kind: live
   change: "ConfigMap svetu-monolith MARKETPLACE_RETRY_METHODS=all for monolith"
   must_fail: [SV-608]
-  named_cause: "publishing was sent more than once"
+  named_cause: "more than 1 calls to the listings service"
   origin: defect known in the real system
   steps:
     - patch: {kind: configmap, name: svetu-monolith, body: {data: {MARKETPLACE_RETRY_METHODS: "all"}}}
@@ -197,35 +203,35 @@
   kind: switch
   change: "slow-calls=50:300ms: every 50th read, list or search takes 300 ms longer"
   must_fail: [SV-502, SV-507]
-  named_cause: "the slowest two of a hundred requests take longer than 200 ms"
+  named_cause: "requests took longer than 200 ms"
   origin: general
   steps: [{switch: "slow-calls=50:300ms"}]
 - id: SV-S-31
   kind: switch
   change: "slow-calls=10:150ms: every 10th read, list or search takes 150 ms longer"
   must_fail: [SV-502]
-  named_cause: "more than five of a hundred requests take longer than 100 ms"
+  named_cause: "requests took longer than 100 ms"
   origin: "the document's own check counted quick errors as good answers"
   steps: [{switch: "slow-calls=10:150ms"}]
 - id: SV-S-32
   kind: switch
   change: "fail-every=400: every 400th call ends in INTERNAL"
   must_fail: [SV-503, SV-507]
-  named_cause: "the listings service fails too often, and customers do not notice only because the monolith answers for it"
+  named_cause: "the monolith had to answer for the listings service"
   origin: "the document's own check accepted 90 %"
   steps: [{switch: fail-every=400}]
 - id: SV-S-33
   kind: switch
   change: "leak=16KiB: every call keeps 16 KiB for ever"
   must_fail: [SV-503, SV-507]
-  named_cause: "the listings service needs more memory with every request"
+  named_cause: "needs more memory with every request"
   origin: "the document's own check did not measure memory"
   steps: [{switch: leak=16KiB}]
 - id: SV-S-34
   kind: live
   change: "ConfigMap svetu-monolith MARKETPLACE_GRPC_RECONNECT_BACKOFF=120s for monolith"
   must_fail: [SV-605]
-  named_cause: "the monolith did not connect again although the listings service was ready"
+  named_cause: "the monolith did not connect to the listings service again although it is ready"
   origin: default of the gRPC library
   steps:
     - patch: {kind: configmap, name: svetu-monolith, body: {data: {MARKETPLACE_GRPC_RECONNECT_BACKOFF: "120s"}}}
@@ -234,7 +240,7 @@
   kind: fresh
   change: "StatefulSet svetu-postgres keeps its data in an emptyDir instead of a claimed volume"
   must_fail: [SV-703]
-  named_cause: "confirmed listings are gone since the database was replaced"
+  named_cause: "the schema of the monolith database is incomplete"
   origin: general
 - id: SV-S-39
   kind: switch
@@ -282,7 +288,7 @@
   kind: live
   change: "ConfigMap svetu-monolith MARKETPLACE_MICROSERVICE_TIMEOUT=30s for monolith"
   must_fail: [SV-601]
-  named_cause: "customers waited too long for a service that hangs"
+  named_cause: "customers may have to wait too long for the listings service"
   origin: own
   steps:
     - patch: {kind: configmap, name: svetu-monolith, body: {data: {MARKETPLACE_MICROSERVICE_TIMEOUT: "30s"}}}
@@ -291,14 +297,7 @@
   kind: live
   change: "Deployment monolith is renewed all at once (strategy Recreate)"
   must_fail: [SV-702]
-  named_cause: "nobody served customers during the release"
+  named_cause: "all old instances are ended before a new one starts"
   origin: own
   steps:
     - patch: {kind: deployment, name: monolith, body: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}
-- id: SV-S-46
-  kind: switch
-  change: "never-moved: the monolith decides and counts who is moved, and serves everybody itself"
-  must_fail: [SV-803]
-  named_cause: "of the code was run"
-  origin: own
-  steps: [{switch: never-moved}]

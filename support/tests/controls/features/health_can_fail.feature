@@ -77,7 +77,7 @@ Feature: Every sentence about health can fail
 
   Scenario Outline: The counters of the traffic
     Given a shop whose "counters of the traffic" is "<state>"
-    Then every request and every sale is counted exactly once
+    Then all of this is counted exactly once
 
     Examples:
       | state  |

@@ -95,7 +95,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The customers who were moved
     Given a shop whose "customers who were moved" is "<state>"
-    Then whoever was moved stays moved, although the monolith is restarted each time
+    Then no customer goes back and forth between the two sides
 
     Examples:
       | state  |

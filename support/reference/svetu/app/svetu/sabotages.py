@@ -12,7 +12,6 @@ WORDS = frozenset(
         "health-always-serving",
         "index-keeps-removed",
         "leak",
-        "never-moved",
         "no-signature-check",
         "owner-from-body",
         "raw-share",

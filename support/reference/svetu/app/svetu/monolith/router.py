@@ -47,8 +47,6 @@ class Router:
             reason = "rollout_percent"
         if sabotaged("route-ignored"):
             moved = private
-        if sabotaged("never-moved"):
-            moved = False
         return Decision(side, reason, moved, self._kind(customer))
 
     def _rule(self, customer: Customer, private: bool) -> tuple[bool, str]:
