@@ -21,7 +21,8 @@ requirements:
 - {id: HF-07, title: "The same platform gets the same verdict, in whatever order the scenarios run, alone or beside each other. To run one again never turns red into green.", source: "persys-cloud (no flaky results), bud-stack (flaky tests)",
    tests: support/tests/running/test_again.py}
 - {id: HF-08, title: "A run can be limited to a priority, kind, area, file, line or name, or to what has failed: it runs exactly these scenarios, in the time that was promised. Each script of a document can be run alone.",
-   source: "bud-stack: pull request 15, merge 30, nightly 60 min; svetu: smoke 10 s, one category 30 s, all 7.5 min in the document; persys-cloud: seven scripts; hello-dd: failed tests again"}
+   source: "bud-stack: pull request 15, merge 30, nightly 60 min; svetu: smoke 10 s, one category 30 s, all 7.5 min in the document; persys-cloud: seven scripts; hello-dd: failed tests again",
+   tests: support/tests/svetu/test_market_selections.py}
 - {id: HF-09, title: "Cluster, context and namespace are the ones that the user means, the same for every command; a wrong place is refused before anything is changed.", source: "bud-stack (k3d, kind, existing chosen by itself)"}
 - {id: HF-10, title: "No scenario hangs: each has a time limit, and waiting tells done, failed, cancelled, late and unreachable apart.", source: "bud-stack (300 s, 600 at most)"}
 - {id: HF-11, title: "Test data come from one place, are valid, unique and marked with their run.", source: "bud-stack"}

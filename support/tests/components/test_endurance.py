@@ -9,11 +9,11 @@ import pytest
 
 from support.clients.sql import place_of
 from support.components import served
-from support.components.calls import pauses
+from support.components.calls import counted, pauses
 from support.components.calls.proxy import CallProxy
 from support.components.configuration import changed
 from support.components.postgres import tables
-from support.components.web.endurance import Endurance, needs_no_more
+from support.components.web.endurance import MEMORY, Endurance, needs_no_more
 from support.faults.base import Injection
 from support.faults.processes import Place
 from support.faults.releases import Released
@@ -25,14 +25,26 @@ MEGABYTE = 2**20
 
 
 def memory(early: float, late: float) -> Endurance:
-    return Endurance({"a": early * MEGABYTE}, {"a": late * MEGABYTE})
+    return Endurance({"a": {MEMORY: early * MEGABYTE}}, {"a": {MEMORY: late * MEGABYTE}})
+
+
+@pytest.mark.parametrize(
+    ("figure", "words"),
+    [
+        ("process_open_fds", "a needs more connections and files with every request: 10, then 40"),
+        ("process_threads", "a needs more threads"),
+        ("process_start_time_seconds", "a did not live to the end"),
+    ],
+)
+def test_neither_connections_nor_threads_may_pile_up_and_a_restart_frees_nothing(figure: str, words: str) -> None:
+    assert words in mismatch(needs_no_more(), Endurance({"a": {MEMORY: 1, figure: 10}}, {"a": {MEMORY: 1, figure: 40}}))
 
 
 def test_memory_may_grow_a_little_and_not_more() -> None:
     assert needs_no_more().matches(memory(60, 67))
     assert needs_no_more().matches(memory(200, 219))
     assert "a needs more memory with every request: 60 MB, then 90 MB" in mismatch(needs_no_more(), memory(60, 90))
-    assert "a did not live to the end" in mismatch(needs_no_more(), Endurance({"a": 1.0}, {"b": 1.0}))
+    assert "a did not live to the end" in mismatch(needs_no_more(), Endurance({"a": {MEMORY: 1}}, {}))
     with pytest.raises(Unknown, match="no instance tells"):
         needs_no_more().matches(Endurance({}, {}))
 
@@ -59,6 +71,12 @@ def proxy(*lines: Mapping[str, object]) -> Any:
     return CallProxy(fake(), Place("shop", "proxy-0", "proxy"), 9999, {"stock": "stock"}, ["stock"])
 
 
+def test_a_deadline_of_grpc_is_read_in_any_unit() -> None:
+    assert counted.are_at_most(0.5).matches(["498m", "501m", "499800u"])
+    assert "for up to 30 s" in mismatch(counted.are_at_most(0.5), ["30S"])
+    assert "for up to inf s" in mismatch(counted.are_at_most(0.5), ["-"])
+
+
 def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
     assert proxy().disturbance("stock", "kind=status,arg=503,count=2", 20).plan == "kind=status,arg=14,count=2"
     assert proxy().disturbance("stock", "kind=latency,arg=350", 20).plan == "kind=latency,arg=350"
@@ -68,9 +86,10 @@ def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
 
 def test_pauses_of_a_failing_service_are_read_from_its_calls(monkeypatch: pytest.MonkeyPatch) -> None:
     seconds = [0.0, 1.0, 1.1, 31.5, 62.0, *(62.1 + one / 10 for one in range(30))]
-    calls = [{"start_ms": one * 1000, "fault": "f1" if 1 <= one < 40 else ""} for one in seconds]
+    fault = proxy().disturbance("stock", "kind=status,arg=500", 39)
+    calls = [{"start_ms": one * 1000, "fault": fault.id if 1 <= one < 40 else "-"} for one in [-100.0, *seconds]]
     monkeypatch.setattr(pauses, "proxy_of", lambda _: fake(calls=lambda _: calls))
-    tries = pauses.look(fake(installation=fake()), "stock", 30)
+    tries = pauses.look(fake(installation=fake(), incident=fake(injection=fake(fault=fault))), "stock", 30)
     assert [round(one, 1) for one in tries.pauses] == [30.4, 30.5]
     assert pauses.are_kept(30).matches(tries)
     for wrong, since in (([], 900), ([30.4], 50), ([30.4, 35], 50), ([31, 31], 1)):
@@ -91,7 +110,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",
         unserved=list,
-        cluster=fake(patch=lambda *asked, **_: patched.append(asked[2])),
+        cluster=fake(patch=lambda *asked, **_: patched.append(asked[2]) or {"spec": {"template": "another"}}),
     )
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))
     changed.change(world, "till", {"SHARE": "10"}, "a tenth")
@@ -110,13 +129,18 @@ AGREED = {"sales": "", "lines": "sales"}
     ("rows", "lost", "words"),
     [
         ({"sales": None, "lines": "sale_id"}, 0, ""),
+        (
+            {"sales": None, "lines": "sale_id", "secrets": None},
+            0,
+            "the account that is only to read the orders may change secrets",
+        ),
         ({"sales": None}, 0, "the schema of the orders is incomplete: lines missing"),
         ({"sales": None, "lines": None}, 0, "the schema of the orders is incomplete: it accepts lines without sales"),
         ({"sales": None, "lines": "sale_id"}, 3, "3 lines in the orders are without sales"),
     ],
 )
 def test_a_database_must_have_its_tables_and_what_ties_them_together(rows: Any, lost: int, words: str) -> None:
-    told = [{"name": name, "key": key, "others": 1} for name, key in rows.items()]
+    told = [{"name": name, "key": key, "others": 1, "open": name == "secrets"} for name, key in rows.items()]
     sql = fake(ask=lambda *_: told, value=lambda *_: lost)
     database: Any = fake(name="orders", entry=fake(tables=AGREED), leader_address="x", sql=sql)
     assert "; ".join(tables.differences(database)) == words

@@ -13,9 +13,9 @@ from support.tests.jewelry_shop.test_shop_matchers import OK as ANSWER
 _ASKED = CustomerRequests([ANSWER])
 
 
-def _called(times: int, later: int = 0) -> Any:
+def _called(times: int, later: int = 0, deadline: str = "-") -> Any:
     """A proxy that has seen so many calls for the request, and some more after the first look."""
-    call = {"request_id": ANSWER.request_id}
+    call = {"request_id": ANSWER.request_id, "deadline": deadline}
     seen = Later([call] * times, [call] * (times + later))
     return fake(calls=lambda *_: seen())
 
@@ -24,6 +24,8 @@ CONTROLS: dict[str, Control] = {
     "number of calls": looked_at("counted.proxy_of", _called(2), _called(3), _ASKED),
     "number of calls a little later": looked_at("counted.proxy_of", _called(1), _called(1, later=1), _ASKED),
     "service that is left alone": looked_at("counted.proxy_of", _called(0), _called(1), _ASKED),
+    "calls for the first requests": looked_at("counted.proxy_of", _called(1), _called(0), _ASKED),
+    "time for a call": looked_at("counted.proxy_of", _called(1, 0, "498m"), _called(1, 0, "30S"), _ASKED),
     "tries of a failing service": looked_at(
         "calls/pauses.look", Tries([30.5, 30.1], 50), Tries([], 900), **{"incident.left": 0.05}
     ),

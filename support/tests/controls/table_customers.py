@@ -8,12 +8,12 @@ from typing import Any
 from support.clients.http import Answer
 from support.components.incident import Judged
 from support.components.postgres.ledger import ReadBack
-from support.components.web.endurance import Endurance
 from support.components.web.entrances import Visits
 from support.components.workloads.replacement import Taken
 from support.observers.verdicts import Verdict
 from support.profiles.model import Web
 from support.systems.jewelry_shop.customers import LOOKS, SALES
+from support.tests.components.test_endurance import memory
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import FAULT, attempts, customers, failover
 from support.tests.jewelry_shop.test_shop_matchers import LEDGER, LOST, SERVED
@@ -63,7 +63,7 @@ def visited(status: int = 200, seconds: float = 0.1) -> Visits:
 
 
 CONTROLS: dict[str, Control] = {
-    "memory of each part": thing(Endurance({"a": 60e6}, {"a": 63e6}), Endurance({"a": 60e6}, {"a": 90e6})),  # bytes
+    "memory of each part": thing(memory(60, 63), memory(60, 90)),
     "page through every entrance": thing(visited(), visited(status=503)),
     "speed of every entrance": thing(visited(), visited(seconds=2.5)),
     "interruption of a website": interrupted(),

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from support.systems.svetu.breaker import Trials
+from support.systems.svetu.market import BREAKER, Svetu
+from support.systems.svetu.searches import Offers
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.svetu.test_market_promises import (
     APART,
     BACK,
     BY_MONOLITH,
     GROWING,
+    HELPED,
     NOBODY,
     OTHERS,
     RIGHT,
     SAME,
     logged,
+    searched,
     step,
     steps,
 )
@@ -22,6 +27,12 @@ _HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={})
 _TOKEN = "token"
 # The first digits of the digest of "Bearer token".
 _SEEN = {"request_id": "r1", "token": "b22ac30e61f624d5"}
+_OPEN = {BREAKER: 2, "marketplace_circuit_breaker_trips_total": 1}
+_OF_STEPS = {"installation.__class__": Svetu}
+
+
+def _logged(times: int) -> object:
+    return fake(events=lambda *_: [{"request_id": "r1"}] * times)
 
 
 CONTROLS: dict[str, Control] = {
@@ -44,4 +55,16 @@ CONTROLS: dict[str, Control] = {
     "mistyped shares in the log": thing(NOBODY, steps(step("invalid", 0))),
     "growing roll-out": thing(GROWING, steps(step("10", 7))),
     "customers who were moved": thing(GROWING, BACK),
+    "searches on both sides": looked_at(
+        "svetu/searches.wrong", [], ["the monolith finds [] instead of [5]"], Offers("x", []), **_OF_STEPS
+    ),
+    "source of a search": thing(searched("index"), searched("table")),
+    "connections of the listings service": looked_at("svetu/readiness.connections", {"a": 10}, {"a": 11}, **_OF_STEPS),
+    "refusals of the listings service": thing(RIGHT, HELPED, **{"svetu/visits.market_of": _logged(1)}),
+    "calls for a refusal": looked_at("svetu/visits.market_of", _logged(1), _logged(3), RIGHT),
+    "answers during an outage": looked_at(
+        "svetu/customers.since_fault", [fake(status=503, error="away")], [fake(status=404, error="not found")]
+    ),
+    "figures of the circuit breaker": looked_at("svetu/breaker.figures", _OPEN, _OPEN | {BREAKER: 0}),
+    "trials of the circuit breaker": thing(Trials(2, 0), Trials(1, 0)),
 }

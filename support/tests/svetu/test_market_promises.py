@@ -23,6 +23,8 @@ from support.waiting import Unknown, mismatch
 
 LAMP = Listing(5, "Lamp 5", Decimal("45.50"), 7, "Bright")
 PAGE = {"id": 5, "title": "Lamp 5", "price": "45.50", "description": "Bright", "user_id": 7}
+PICTURES = [{"url": "a", "is_main": True}, {"url": "b", "is_main": False}]
+PICTURED = replace(LAMP, pictures=[("a", True), ("b", False)])
 ANNA, DIRECT = Person(7), Person(7, direct=True)
 
 
@@ -46,6 +48,10 @@ BY_MONOLITH = visit(answer({"data": PAGE}, side="monolith"))
 HELPED = visit(Answer("GET", "/x", 200, json.dumps({"data": PAGE}), {"x-fallback": "unavailable"}))
 
 
+def searched(source: str) -> Visits:
+    return visit(Answer("gRPC", "SearchListings", 200, "{}", {"x-search-source": source}), api.SEARCH, DIRECT)
+
+
 # What people get
 
 
@@ -57,12 +63,14 @@ HELPED = visit(Answer("GET", "/x", 200, json.dumps({"data": PAGE}), {"x-fallback
         (visit(answer({"data": []}), api.SEARCH), "an outage looked like an empty success"),
         (visit(answer({"data": PAGE | {"price": "45.00"}})), "price is 45.00 instead of 45.5"),
         (visit(refusal(503, "temporarily_unavailable")), "was answered 503: temporarily_unavailable"),
+        (visit(answer({"data": PAGE | {"images": PICTURES[::-1]}}), listing=PICTURED), "stand in another order"),
         (Visits("Nobody", []), "nobody came"),
     ],
 )
 def test_a_wrong_listing_says_what_is_wrong(seen: Visits, words: str) -> None:
     right = visits.are_right()
     assert right.matches(RIGHT)
+    assert right.matches(visit(answer({"data": PAGE | {"images": PICTURES}}), listing=PICTURED))
     assert right.matches(visit(answer({"listing": PAGE | {"id": "5", "price": 45.5}}), who=DIRECT))
     assert right.matches(visit(answer({"success": True}), api.CHANGE))
     assert words in mismatch(right, seen)
@@ -72,6 +80,7 @@ def test_who_has_served_somebody_is_told_by_the_answer() -> None:
     assert visits.are_served_by(LISTINGS).matches(RIGHT)
     assert visits.are_served_by(MONOLITH).matches(BY_MONOLITH)
     assert "7 by the monolith" in mismatch(visits.are_served_by(LISTINGS), BY_MONOLITH)
+    assert "in place of the listings service: it cannot be reached" in mismatch(visits.are_served_by(LISTINGS), HELPED)
 
 
 @pytest.mark.parametrize(
@@ -111,11 +120,12 @@ class Market:
         self.asked += asked
         return [answer({"success": True, "id": 10 + len(self.asked)}, 201) for _ in asked]
 
-    def for_sale(self, *, with_pictures: bool) -> list[Listing]:
+    def for_sale(self, **_: bool) -> list[Listing]:
         return [LAMP, replace(LAMP, id=6)]
 
-    def settled_listing(self, who: Person) -> None:
+    def settled_listing(self, who: Person) -> Listing:
         self.keep(who, LAMP)
+        return LAMP
 
     def keep(self, who: Person, listing: Listing) -> None:
         self.published[who] = self.made[listing.id] = listing
@@ -149,7 +159,7 @@ def test_readers_open_different_listings(monkeypatch: pytest.MonkeyPatch) -> Non
 def test_sentences_about_one_person_are_those_about_several() -> None:
     deeds: Any = words.WORDS["Deed"]
     assert deeds["publishes, opens, searches for, changes and removes a listing"] in visits.DEEDS
-    assert {"opens an unknown listing", "publishes a listing", "changes a listing with pictures"} <= set(deeds)
+    assert {"opens an unknown listing", "publishes a listing", "asks for the listings of a seller"} <= set(deeds)
 
 
 # Both stores
@@ -231,7 +241,14 @@ BACK = steps(step("10", 10), rollout.Step("true", "10", PEOPLE, PEOPLE[50:60], 1
         ),
         (ANNOUNCED, GROWING, steps(step("10", 10, arrived=9)), "itself has counted 9"),
         (ANNOUNCED, GROWING, steps(), "nobody was answered"),
-        (rollout.keep_who_was_moved(), GROWING, BACK, "customers changed sides after a restart: 10"),
+        (rollout.keep_who_was_moved(), GROWING, BACK, "customers changed sides after a restart: 20"),
+        (
+            rollout.keep_who_was_moved(),
+            GROWING,
+            steps(step("10", 10), replace(step("50", 50), wavering=True)),
+            "both sides in turn",
+        ),
+        (ANNOUNCED, GROWING, steps(replace(step("10", 10), shops_moved=True)), "the listing of a shop"),
         (rollout.move_nobody(), NOBODY, steps(step("12.5", 12)), "a mistyped share moved customers"),
         (rollout.move_nobody(), NOBODY, steps(step("100", 0, "false", 3)), "although the roll-out does not allow it"),
         (rollout.are_refused(), NOBODY, steps(step("invalid", 0)), "or not a mistyped one"),
@@ -292,7 +309,7 @@ def test_the_operator_is_told_of_nine_checks() -> None:
         "it can be reached: it took 3.5 s",
         "all checks together took 7.5 s",
     ]
-    assert "only 1 of 9" in readiness.Readiness({"one": ((), 0.1)}).trouble(10)[0]
+    assert len(well.checks) == 9
 
 
 def test_people_of_each_kind_are_always_the_same() -> None:
@@ -311,7 +328,7 @@ def test_a_side_without_its_database_is_asked_at_its_own_address(
     parts = fake(
         ready_pods=lambda _: databases, pods=lambda _: [fake(ip="old", leaving=True), fake(ip="ip", leaving=False)]
     )
-    ways = {"website": "Service", "instance": lambda pod, _: pod.ip, "observer": None, "run": "r", "namespace": "svetu"}
+    ways = {"door": "Service", "instance": lambda pod, _: pod.ip, "observer": None, "run": "r", "namespace": "svetu"}
     market: Any = fake(parts=parts, profile=load_profile("svetu"), **ways)
     assert str(Svetu.way_to(market, MONOLITH)) == monolith
     assert vars(Svetu.way_to(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")

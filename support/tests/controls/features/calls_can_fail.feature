@@ -47,3 +47,21 @@ Feature: Every sentence about calls between services can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The calls for the first requests
+    Given a shop whose "calls for the first requests" is "<state>"
+    Then only the first 5 requests reach the listings service
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The time for a call
+    Given a shop whose "time for a call" is "<state>"
+    Then the listings service is given at most 500 milliseconds to answer
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -122,7 +122,7 @@ Feature: Every sentence about customers can fail
 
   Scenario Outline: The memory of each part
     Given a shop whose "memory of each part" is "<state>"
-    Then no part needs more and more memory
+    Then no part needs more and more memory or connections
 
     Examples:
       | state  |

@@ -101,3 +101,75 @@ Feature: Sentences about the marketplace can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The searches on both sides
+    Given a shop whose "searches on both sides" is "<state>"
+    Then both sides find them by word, category and price within 5 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The source of a search
+    Given a shop whose "source of a search" is "<state>"
+    Then the search index has answered
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The connections of the listings service
+    Given a shop whose "connections of the listings service" is "<state>"
+    Then the listings service has at most 10 connections to its database
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The refusals of the listings service
+    Given a shop whose "refusals of the listings service" is "<state>"
+    Then the listings service was asked once for each request, and has answered itself
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The calls for a refusal
+    Given a shop whose "calls for a refusal" is "<state>"
+    Then the listings service was asked once for each request, and has answered itself
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The answers during an outage
+    Given a shop whose "answers during an outage" is "<state>"
+    Then nobody was told that the listing does not exist
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The figures of the circuit breaker
+    Given a shop whose "figures of the circuit breaker" is "<state>"
+    Then the monolith reports that its circuit breaker is open
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The trials of the circuit breaker
+    Given a shop whose "trials of the circuit breaker" is "<state>"
+    Then it has taken 2 successful trials
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
