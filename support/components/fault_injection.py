@@ -58,9 +58,14 @@ class Injector:
         """What is broken."""
         return self.world.installation
 
-    def inject(self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False) -> Injection:
-        """Injects a fault between two marks of the probes. `hit`: instances whose restart it explains."""
-        self.calm = max(self.calm, _calm_after(fault))
+    def inject(
+        self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False, calm: float = 0.0
+    ) -> Injection:
+        """Injects a fault between two marks of the probes. `hit`: instances whose restart it explains.
+
+        `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
+        """
+        self.calm = max(self.calm, calm or _calm_after(fault))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is
         # demanded, then shops are removed.

@@ -169,7 +169,7 @@ class Incident:
             self.await_end()
         self.settle(limit, since)
         seen = self.measure(self.traffic.leading, since)
-        verdict = seen.judge(limit) if since else self.decide(seen, limit)
+        verdict = seen.judge(limit, self.traffic.needed) if since else self.decide(seen, limit)
         attach_svg(
             "What customers got", self._picture(seen, limit + (since.after - self.fault if since else 0), verdict)
         )
@@ -188,7 +188,7 @@ class Incident:
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
         """The verdict over what customers got."""
-        return seen.judge(limit)
+        return seen.judge(limit, self.traffic.needed)
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """Why customers were away for too long, from what was seen beside them."""

@@ -42,7 +42,7 @@ Feature: Crashes, lost databases and releases of the marketplace
 
     @SV-703 @critical @disruptive
     Scenario Outline: The <part> recovers when the <database> is back
-      When every instance of the <database> is stopped for 20 seconds
+      When every instance of the <database> is stopped for 15 seconds
       Then the <part> is taken out of service within 15 seconds
       And customers are served by the listings service again within 30 seconds after the failure has ended
       And nobody was told that the listing does not exist

@@ -7,25 +7,18 @@ Feature: Speed and endurance
 
   Rule: Both sides are fast and reliable, and stay so
 
-    @SV-502 @SV-503 @critical @disruptive
-    Scenario: Under sustained load almost everybody has a quick answer, and no memory is lost
-      When customers are using both sides of the marketplace for 90 seconds
-      Then at most 0.1 % of customers were turned away
-      And 95 % of the served customers waited at most 100 milliseconds
-      And 99 % of the served customers waited at most 200 milliseconds
-      And no part needs more and more memory or connections
-
-    @SV-507 @disruptive
-    Scenario Outline: In a watch of <time> the marketplace stays fast, and its two sides in step
+    @SV-502 @SV-503 @SV-507 @critical @disruptive
+    Scenario Outline: For <time> under load almost everybody has a quick answer, and no memory is lost
       When customers are using both sides of the marketplace for <time>
       Then at most 0.1 % of customers were turned away
+      And 95 % of the served customers waited at most 100 milliseconds
       And 99 % of the served customers waited at most 200 milliseconds
       And no part needs more and more memory or connections
       And monolith and listings service hold the same listings within 5 seconds
 
       Examples: By day
-        | time     |
-        | 1 minute |
+        | time       |
+        | 90 seconds |
 
       @nightly
       Examples: By night

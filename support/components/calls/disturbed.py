@@ -8,6 +8,7 @@ from hamcrest import anything
 
 from support.components import incident
 from support.components.calls.proxy import proxy_of
+from support.components.fault_injection import injector
 from support.components.victims import Loss, Trouble, Victim
 from support.waiting import Deadline, Unknown
 from support.world import World
@@ -84,5 +85,8 @@ def disturb(world: World, service: str, plan: str, seconds: float) -> None:
         alone = calls and calls[-1]["fault"] == fault.id
         return [f"the repaired {service} was still not called after {limit:g} s"] if alone else []
 
+    ready = injector(world)
+    for earlier in [one for one in ready.open if one.fault.target == fault.target]:  # the proxy knows one plan for each
+        ready.end(earlier)
     incident.let_happen(world, fault, aftermath=still_left_alone)
     world.register(f"see that calls to the {service} were disturbed", demand_met)

@@ -15,13 +15,15 @@ from support.world import World
 
 # Seconds after which the janitor takes the settings back, also when the suite has died: as long as any fault may last.
 _TAKEN_BACK_S = 600.0
+_CALM_S = 1.0  # seconds for which all must be whole afterwards: nothing was lost, and each instance left in good order
 _ASKED = "holdfast.dev/settings"  # annotation by which instances are made anew even if each setting is as before
 
 
-def change(world: World, part: str, settings: Mapping[str, str], what: str) -> None:
+def change(world: World, part: str, settings: Mapping[str, str], what: str, *, at_once: bool = False) -> None:
     """Every instance of a workload is replaced by one with these settings; returns when customers are served again.
 
     They are set in the place of those that come from ConfigMaps. A second change takes the place of the first.
+    `at_once`: without waiting until the old instances are gone, for whoever asks the new ones at their own addresses.
     """
     system, ready = world.installation, injector(world)
     entry = system.profile.entry(part)
@@ -34,11 +36,11 @@ def change(world: World, part: str, settings: Mapping[str, str], what: str) -> N
         earlier.change, earlier.what = body, what
         earlier.inject(system.cluster)
     else:
-        ready.inject(Released(system.namespace, entry.name, body, what, _TAKEN_BACK_S), [], [])
+        ready.inject(Released(system.namespace, entry.name, body, what, _TAKEN_BACK_S), [], [], calm=_CALM_S)
 
     def look(_: Deadline) -> Sequence[str]:
         seen = look_at(system, part)
-        whole = rolled_out(seen.body) and not any(pod.leaving for pod in seen.pods)
+        whole = rolled_out(seen.body) and (at_once or not any(pod.leaving for pod in seen.pods))
         return system.unserved() if whole else [str(seen)]
 
     working: ComplaintMatcher[Sequence[str]] = without_complaints("working with the new settings", lambda wrong: wrong)

@@ -24,7 +24,7 @@ _PAUSE_S = 60.0  # seconds in which it must have closed: twice the pause of the 
 def figures(world: World) -> Mapping[str, float]:
     """What that instance tells now."""
     system = market_of(world)
-    return figures_of(system, MONOLITH, min(system.parts.ready_pods(MONOLITH), key=lambda pod: pod.name))
+    return figures_of(system, MONOLITH, system.monoliths[system.only_at or 0])
 
 
 def has_opened() -> ComplaintMatcher[Mapping[str, float]]:

@@ -20,7 +20,8 @@ if TYPE_CHECKING:  # the marketplace knows its customers
 
 _NEW, _LEADING = "publications", "invited-open"
 _NEW_RATE = 5.0  # publications a second, beside the other requests
-_NEW_NEEDED = 30  # of them before and after a fault: fewer than come in the 10 s that the readers need
+# Before and after a fault: pages of four seconds, and somewhat fewer publications than come meanwhile.
+_NEEDED, _NEW_NEEDED = 80, 15
 _TITLES = {_NEW: "new listings", _LEADING: "pages from the listings service"}
 _STRICT = "using both sides of the marketplace"
 # Requests a second of each group of customers, as many as the promises name: 50 around a failure, 40 as a load.
@@ -82,7 +83,7 @@ def come(system: Svetu, doing: str) -> Customers:
     probes.append(WriteProbe(_NEW, _NEW_RATE, *new, wrote={"title": title}, refused=_REFUSED))
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
     customers = Customers(
-        run, ledger, _LEADING, needed_writes=_NEW_NEEDED, titles=_TITLES, groups=groups, system=system
+        run, ledger, _LEADING, needed=_NEEDED, needed_writes=_NEW_NEEDED, titles=_TITLES, groups=groups, system=system
     )
     customers.strict = doing == _STRICT
     system.clean_up("remove what the seller has published", lambda: _remove(customers, seller))

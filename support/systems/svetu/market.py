@@ -24,6 +24,7 @@ from support.components.postgres.cluster import Postgres
 from support.components.traffic import Traffic
 from support.components.web.logs import parsed
 from support.components.web.metrics import figures_of
+from support.components.workloads.workloads import Pod
 from support.expect import expect
 from support.systems.svetu import api, customers
 from support.systems.svetu.api import COPIER, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
@@ -79,8 +80,8 @@ class Svetu(Installation):
         self.published: dict[Person, Listing] = {}  # the latest of each, as it must be now
         self.made: dict[int, Listing] = {}  # all of them
         self.settings: dict[str, str] = {}  # of the monolith, as far as this scenario has changed them
-        # Whether everybody asks the same instance of the monolith: each has a circuit breaker of its own.
-        self.at_one_instance = False
+        # Which instance of the monolith everybody asks, counted from 0: each has a circuit breaker of its own.
+        self.only_at: int | None = None
         self._eventually, self._sign_ins, self._sellers = world.eventually, dict[Person, str](), dict[int, Person]()
 
     def people(self, kind: str, number: int) -> list[Person]:
@@ -169,15 +170,21 @@ class Svetu(Installation):
         """The monolith works with these settings, too, until the scenario ends; whoever copies, with its switch."""
         before = {**self.rollout, **self.settings}.get(SWITCH) == "true"
         self.settings |= settings
-        change(world, MONOLITH, self.settings, what)
+        change(world, MONOLITH, self.settings, what, at_once=self.only_at is not None)
         if SWITCH in settings and before != (settings[SWITCH] == "true"):
             change(world, COPIER, {SWITCH: settings[SWITCH]}, what)
 
     @property
     def door(self) -> InsideWay:
         """Where customers find the monolith."""
-        pods = self.parts.ready_pods(MONOLITH) if self.at_one_instance else []
-        return self.instance(min(pods, key=lambda pod: pod.name), MONOLITH) if pods else self.website
+        return self.website if self.only_at is None else self.instance(self.monoliths[self.only_at], MONOLITH)
+
+    @property
+    def monoliths(self) -> Sequence[Pod]:
+        """The instances that are in service, always in the same order. Raises Unknown when there is none."""
+        if pods := sorted(self.parts.ready_pods(MONOLITH), key=lambda pod: pod.name):
+            return pods
+        raise Unknown("no instance of the monolith is ready")
 
     def way_to(self, side: str) -> GrpcService | InsideWay:
         """Through its Service; without its database it is out of service, and only asked at its own address."""
@@ -281,7 +288,7 @@ class Svetu(Installation):
         proxy = self.profile.fault_proxy
         if proxy is None:
             raise Unknown("the profile names no fault proxy")
-        self.at_one_instance = True
+        self.only_at = 0
         self.set(world, {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}"}, "calls through the proxy")
 
 

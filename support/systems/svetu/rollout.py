@@ -19,7 +19,7 @@ from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.svetu.api import LISTINGS, MONOLITH
 from support.systems.svetu.market import MIXED, SWITCH, Person, market_of
-from support.systems.svetu.visits import Visits, are_right, are_served_by, come
+from support.systems.svetu.visits import Visit, Visits, are_right, are_served_by, come
 from support.waiting import Broken, Deadline, Unknown
 from support.world import World
 
@@ -92,11 +92,14 @@ def grow(world: World, kind: str, number: int, table: Any) -> Steps:
     system, steps = market_of(world), []
     for row in table:
         switch, share = row["switch"], row["share"]
-        change(world, MONOLITH, {SWITCH: switch, _SHARE: share}, f"the switch {switch}, a share of {share} %")
+        what, system.only_at = f"the switch {switch}, a share of {share} %", 0
+        change(world, MONOLITH, {SWITCH: switch, _SHARE: share}, what, at_once=True)
         seen = come(world, system.people(kind, number), "open a listing", _AT_ONCE)
         expect(seen, are_right(), f"Customers did not get their listing at a share of {share} %")
         moved = [one.who for one in seen.visits if one.side == LISTINGS]
-        regular = come(world, [_REGULAR] * _OFTEN, "open a listing", _AT_ONCE).visits
+        regular: list[Visit] = []
+        for system.only_at in range(len(system.monoliths)):
+            regular += come(world, [_REGULAR] * _OFTEN, "open a listing", _AT_ONCE).visits
         shop = come(world, system.people(MIXED, 3), "open a listing of a shop")  # one of each kind
         refused = [one for one in system.events(MONOLITH, "setting_rejected") if one.get("name") == _SHARE]
         steps.append(
@@ -107,6 +110,7 @@ def grow(world: World, kind: str, number: int, table: Any) -> Steps:
                 shops_moved=not are_served_by(MONOLITH).matches(shop),
             )
         )
+    system.only_at = 0  # old instances may still be behind the Service
     attach_table("Who was moved", ["change"], [(str(one),) for one in steps])
     return Steps(steps)
 
@@ -198,8 +202,6 @@ class Settings(Agreement):
 
     def differences(self) -> Sequence[str]:
         """See Agreement."""
-        if not self.told:
-            raise Unknown("no instance of the monolith is ready")
         found = [text for told in self.told for text in differences(self.wanted, told, list(_IN_FORCE))]
         nobody = self.unread and not all(told["the number of invited customers"] for told in self.told)
         cause = "nobody is invited, because the list stands under a name that no program reads"
@@ -212,7 +214,7 @@ def settings(world: World) -> Settings:
     system = market_of(world)
     share = system.rollout.get(_SHARE, "")
     wanted = (system.rollout.get(SWITCH) == "true", int(share) if share.isdecimal() else 0, len(system.own.invited))
-    told = [figures_of(system, MONOLITH, pod) for pod in system.parts.ready_pods(MONOLITH)]
+    told = [figures_of(system, MONOLITH, pod) for pod in system.monoliths]
     in_force = [{what: one.get(figure, 0) for what, figure in _IN_FORCE.items()} for one in told]
     unread = max((one.get("settings_unread", 0) for one in told), default=0)
     return Settings(dict(zip(_IN_FORCE, map(float, wanted), strict=True)), in_force, unread)

@@ -115,10 +115,13 @@ class Visits(Asked):
 def come(world: World, people: Sequence[Person], what: str, at_once: int = 1) -> Visits:
     """Each of these people does this with a listing of their own, or with any when they have published none."""
     (deeds, which), system = DEEDS[what], market_of(world)
-    visits = []
+    visits, own = list[Visit](), list[Listing]()
     for turn, deed in enumerate(deeds):
-        meant = _meant(system, people, deed, which, turn)
-        visits += _send(system, list(zip(people, meant, strict=True)), deed, which, at_once)
+        # Somebody else's is searched for: a new listing may take some seconds until it is found.
+        meant = own if own and deed not in (SEARCH, PUBLISH) else _meant(system, people, deed, which, turn)
+        meant = [replace(one, price=one.price + 1) for one in meant] if deed == CHANGE else meant
+        visits += (done := _send(system, list(zip(people, meant, strict=True)), deed, which, at_once))
+        own = own if deed in READS else [one.listing for one in done]
     return Visits(f"To {what}", [one.answer for one in visits], visits)
 
 
@@ -152,13 +155,11 @@ def _meant(system: Svetu, people: Sequence[Person], deed: str, which: str, turn:
         return [Listing(_NOBODYS, "", Decimal(1), 0) for _ in people]
     if which == _FOREIGN:  # the suite's own all the same: it may be changed after all
         return [system.settled_listing(system.people(ORDINARY, 1)[0])] * len(people)
-    # Somebody else's is searched for: a new listing may take some seconds until it is found.
     own = {who: one for who, one in system.published.items() if not (one.removed or which or deed == SEARCH)}
     if deed in READS:
         others = system.for_sale(with_pictures=which == _PICTURED, of_shops=which == _OF_SHOP)
         return [own.get(who) or others[(number + turn) % len(others)] for number, who in enumerate(people)]
-    own |= {who: system.settled_listing(who) for who in set(people) - set(own)}
-    return [replace(own[who], price=own[who].price + 1) if deed == CHANGE else own[who] for who in people]
+    return [own.pop(who, None) or system.settled_listing(who) for who in people]  # who comes twice needs two
 
 
 def are_right() -> ComplaintMatcher[Visits]:

@@ -100,7 +100,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
     open_: list[Injection] = []
     patched: list[Any] = []
 
-    def inject(fault: Released, _: Any, __: Any) -> None:
+    def inject(fault: Released, *_: Any, **__: Any) -> None:
         open_.append(Injection(fault, "", "", "", "", "", ""))
 
     monkeypatch.setattr(changed, "injector", lambda _: fake(open=open_, inject=inject))
