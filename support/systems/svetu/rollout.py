@@ -98,7 +98,8 @@ def grow(world: World, kind: str, number: int, table: Any) -> Steps:
         expect(seen, are_right(), f"Customers did not get their listing at a share of {share} %")
         moved = [one.who for one in seen.visits if one.side == LISTINGS]
         regular: list[Visit] = []
-        for system.only_at in range(len(system.monoliths)):
+        for instance in range(len(system.monoliths)):
+            system.only_at = instance
             regular += come(world, [_REGULAR] * _OFTEN, "open a listing", _AT_ONCE).visits
         shop = come(world, system.people(MIXED, 3), "open a listing of a shop")  # one of each kind
         refused = [one for one in system.events(MONOLITH, "setting_rejected") if one.get("name") == _SHARE]
