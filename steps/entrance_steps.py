@@ -1,7 +1,8 @@
-"""Customers at the public entrance, or at all of them."""
+"""Who gets in: customers at the public entrances, and inside the network the system's own parts and no stranger."""
 
 from __future__ import annotations
 
+from support.components import network_policies
 from support.components.web import entrances, request_logs
 from support.expect import expect
 from support.running.grammar import then, when
@@ -43,3 +44,17 @@ def they_are_told_that_there_is_no_shop(context: BehaveContext) -> None:
 def no_request_reaches_the_shop(context: BehaveContext) -> None:
     """Neither the front nor the application has noted one."""
     request_logs.demand_unknown(context.world)
+
+
+@when("{callers:Callers} try to reach {targets:Targets}")
+def somebody_tries_to_reach(context: BehaveContext, callers: str, targets: str) -> None:
+    """Each of them calls each instance on new connections, by its address and by its name."""
+    context.world.things.put(network_policies.try_to_reach(context.world.installation, callers, targets))
+
+
+@then("every attempt is blocked")
+def every_attempt_is_blocked(context: BehaveContext) -> None:
+    """Silence or a refusal, whoever was called."""
+    attempts = context.world.things.get(network_policies.ConnectionAttempts)
+    reason = "Somebody who has no business there reaches an inner part of the system"
+    expect(attempts, network_policies.are_closed(), reason)

@@ -45,7 +45,7 @@ def seller_publishes_offers(context: BehaveContext) -> None:
 @then("both sides find them by word, category and price within {limit:Duration}")
 def both_sides_find_them(context: BehaveContext, limit: Duration) -> None:
     """Each search finds those that fit it, and no other."""
-    searches.demand_found(context.world, market_of(context.world), limit)
+    searches.demand_found(context.world, limit)
 
 
 @then("the search index has answered")
@@ -57,7 +57,7 @@ def index_has_answered(context: BehaveContext) -> None:
 @then("the listings service has at most {limit:Count} connections to its database")
 def few_connections(context: BehaveContext, limit: int) -> None:
     """Each of its instances, as the database sees it."""
-    seen = readiness.connections(market_of(context.world))
+    seen = readiness.connections(context.world)
     expect(seen, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
 
 

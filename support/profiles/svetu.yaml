@@ -3,8 +3,9 @@
 promises: [svetu]
 cluster: {namespace: svetu}
 workloads:
-  monolith: {deployment: monolith, service: monolith, port: 3000, health: /readyz}
-  listings service: {deployment: listings, service: "listings:50051", port: 8086, health: /readyz, grpc: 50051}
+  monolith: {deployment: monolith, replicas: {at_least: 1}, service: monolith, port: 3000, health: /readyz}
+  listings service:
+    {deployment: listings, replicas: {at_least: 1}, service: "listings:50051", port: 8086, health: /readyz, grpc: 50051}
   copier: {deployment: listings-sync, service: listings-sync, port: 9105, health: /readyz}
 postgres:
   monolith database:
@@ -43,4 +44,4 @@ own:
   signing_key: svetu-jwt-signing/private.pem   # the suite makes the sign-ins of its customers with it
   rollout: svetu-rollout                       # the ConfigMap with the settings of the roll-out
   invited: [1, 2, 3]                           # customers who use the listings service before everyone else
-  search_index: true                          # the listings service searches its own index, and can be asked for it
+  search_index: true                           # the listings service searches its own index, and can be asked for it

@@ -16,7 +16,7 @@ from support.evidence.attach import attach_table
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.svetu import rollout
 from support.systems.svetu.api import LISTINGS, SERVICE
-from support.systems.svetu.market import DATABASES, DIRECT, INVITED, SWITCH, Svetu, market_of
+from support.systems.svetu.market import DATABASES, DIRECT, INVITED, SWITCH, market_of
 from support.systems.svetu.visits import are_served_by, come, come_from_index
 from support.waiting import SYSTEM_CLOCK, Unknown
 from support.world import World
@@ -110,8 +110,9 @@ def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:
     return Readiness(checks)
 
 
-def connections(system: Svetu) -> Mapping[str, int]:
+def connections(world: World) -> Mapping[str, int]:
     """How many each instance of the listings service has to its database. Raises Unknown when none can be seen."""
+    system = market_of(world)
     rows = system.stored(LISTINGS, "SELECT host(client_addr) AS ip FROM pg_stat_activity")
     found = {pod.name: sum(row["ip"] == pod.ip for row in rows) for pod in system.parts.ready_pods(LISTINGS)}
     if not any(found.values()):

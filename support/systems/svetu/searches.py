@@ -9,7 +9,7 @@ from decimal import Decimal
 from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.svetu import api
 from support.systems.svetu.api import LISTINGS, MONOLITH, Listing
-from support.systems.svetu.market import INVITED, ORDINARY, Svetu
+from support.systems.svetu.market import INVITED, ORDINARY, Svetu, market_of
 from support.world import World
 
 _OFFERS = ((1, 10), (1, 30), (2, 50))  # category and price of each
@@ -57,8 +57,8 @@ def wrong(system: Svetu, offers: Offers) -> list[str]:
     return found
 
 
-def demand_found(world: World, system: Svetu, limit: float) -> None:
+def demand_found(world: World, limit: float) -> None:
     """Raises Broken unless each search comes to find exactly what fits, within so many seconds."""
     offers = world.things.get(Offers)
     exact: ComplaintMatcher[list[str]] = without_complaints("exactly the listings that fit", list)
-    world.eventually(lambda _: wrong(system, offers), exact, limit, "A search does not find what fits it")
+    world.eventually(lambda _: wrong(market_of(world), offers), exact, limit, "A search does not find what fits it")

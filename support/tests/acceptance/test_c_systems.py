@@ -79,15 +79,30 @@ def test_a_switch_is_read_and_turned_off(platform: Platform) -> None:
     assert switch() == ""
 
 
-def test_the_quick_checks_of_all_systems_are_green_together(run: Run, platform: Platform) -> None:
+@pytest.fixture(scope="module")
+def _all_systems(run: Run, platform: Platform) -> Iterator[None]:
     try:
         up = run(HOLDFAST, "up", "--system", "all")
         assert up.code == 0, up.text
-        smoke = run(HOLDFAST, "test", "--tags", "@smoke")
-        assert smoke.code == 0, smoke.text
-        for name in systems.known():
-            told = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
-            assert re.search(told, smoke.text, re.MULTILINE), smoke.text
+        yield
     finally:  # the other tests need the whole machine for the shop
         for name in set(systems.known()) - {"jewelry-shop"}:
             delivery.remove(systems.System(name), platform)
+
+
+@pytest.mark.usefixtures("_all_systems")
+def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
+    smoke = run(HOLDFAST, "test", "--tags", "@smoke")
+    assert smoke.code == 0, smoke.text
+    for name in systems.known():
+        told = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
+        assert re.search(told, smoke.text, re.MULTILINE), smoke.text
+
+
+# The category that features/README.md names, and calls over gRPC that are disturbed; `pytest -m whole` takes all.
+@pytest.mark.usefixtures("_all_systems")
+@pytest.mark.parametrize("selection", ["@svetu.smoke", "@SV-609", pytest.param("not @wip", marks=pytest.mark.whole)])
+def test_the_marketplace_keeps_its_promises(run: Run, selection: str) -> None:
+    ran = run(HOLDFAST, "test", "--profile", "svetu", "--tags", selection)
+    assert ran.code == 0, ran.text
+    assert re.search(r"\b([1-9]\d*) of \1 checks are green", ran.text), ran.text

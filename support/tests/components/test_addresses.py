@@ -74,7 +74,7 @@ def test_a_port_where_nobody_listens_is_named_although_the_instances_answer_at_t
 
 def test_it_is_named_also_of_a_part_that_has_no_health_page() -> None:
     system = system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}])
-    system.profile = fake(entry=lambda _: fake(health=""))
+    system.profile = fake(entry=lambda _: fake(health="", grpc=0))
     system.the = lambda _, name: Workload(system, name)
     assert readiness.look_up(system).trouble(5) == ["till leads to port 8001, where nobody listens: 10.0.0.0, 10.0.0.1"]
 

@@ -69,6 +69,6 @@ CONTROLS: dict[str, Control] = {
     ),
     "request in a log": looked_at("request_numbers.read_request_logs", _knows("r1"), _knows(), _KEPT),
     "customers in the logs": looked_at("logs.read_logs", _log("sold"), _log("sold to customer-1"), _DAY),
-    "service that cannot work": looked_at("hung_instance.in_service", set(), {"10.0.0.1"}),
+    "service that cannot work": looked_at("hung_instance._serving", [], ["it receives requests"]),
     "longer waits": looked_at("served.waits", Waits(0.01, 0.51), Waits(0.01, 0.02)),
 }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from support.systems.svetu.breaker import Trials
-from support.systems.svetu.market import BREAKER, Svetu
+from support.systems.svetu.market import BREAKER
 from support.systems.svetu.searches import Offers
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.svetu.test_market_promises import (
@@ -28,7 +28,6 @@ _TOKEN = "token"
 # The first digits of the digest of "Bearer token".
 _SEEN = {"request_id": "r1", "token": "b22ac30e61f624d5"}
 _OPEN = {BREAKER: 2, "marketplace_circuit_breaker_trips_total": 1}
-_OF_STEPS = {"installation.__class__": Svetu}
 
 
 def _logged(times: int) -> object:
@@ -56,10 +55,14 @@ CONTROLS: dict[str, Control] = {
     "growing roll-out": thing(GROWING, steps(step("10", 7))),
     "customers who were moved": thing(GROWING, BACK),
     "searches on both sides": looked_at(
-        "svetu/searches.wrong", [], ["the monolith finds [] instead of [5]"], Offers("x", []), **_OF_STEPS
+        "svetu/searches.wrong",
+        [],
+        ["the monolith finds [] instead of [5]"],
+        Offers("x", []),
+        **{"svetu/searches.market_of": None},
     ),
     "source of a search": thing(searched("index"), searched("table")),
-    "connections of the listings service": looked_at("svetu/readiness.connections", {"a": 10}, {"a": 11}, **_OF_STEPS),
+    "connections of the listings service": looked_at("svetu/readiness.connections", {"a": 10}, {"a": 11}),
     "refusals of the listings service": thing(RIGHT, HELPED, **{"svetu/visits.market_of": _logged(1)}),
     "calls for a refusal": looked_at("svetu/visits.market_of", _logged(1), _logged(3), RIGHT),
     "answers during an outage": looked_at(

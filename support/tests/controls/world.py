@@ -18,6 +18,7 @@ from support.components.incident import Incident
 from support.components.redis.cluster import agrees_on_one_master
 from support.components.traffic import Traffic
 from support.limits import Limits
+from support.observers.verdicts import NEEDED
 from support.paths import project_dir
 from support.systems.jewelry_shop.settings import Own
 from support.systems.jewelry_shop.shop import JewelryShop
@@ -27,9 +28,10 @@ from support.tests.fakes.shop_profile import SHOP
 from support.waiting import Deadline
 
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
+# The last name alone is that of a component rather than of a system.
 _MODULES = {
     name: ".".join(file.relative_to(project_dir()).with_suffix("").parts)
-    for folder in ("components", "systems")
+    for folder in ("systems", "components")
     for file in (project_dir() / "support" / folder).rglob("*.py")
     for name in (file.stem, f"{file.parent.name}/{file.stem}")
 }
@@ -75,7 +77,7 @@ class ControlWorld:
         self.installation.cache.whole.return_value = agrees_on_one_master(followers=2, watchers=3)
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
-        self.incident = cast(Any, MagicMock(name="incident"))
+        self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
         self.incident.__class__, self.incident.system = ColdStart, self.installation  # which is a failover, too
         self.remarks: list[str] = []
         self.subject = ""

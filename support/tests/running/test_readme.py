@@ -15,6 +15,7 @@ import yaml
 from behave.configuration import setup_parser
 
 from support import cli
+from support.components.incident import BACK
 from support.errors import ExitCode
 from support.feature_files import features_of
 from support.observers.attempts import Lateness
@@ -166,7 +167,7 @@ def test_the_answers_shown_are_those_of_a_run() -> None:
     owner = re.search(r"^    (.+): away for at least ", text, re.MULTILINE)
     assert owner
     steps = "\n".join(file.read_text() for file in (ROOT / "steps").glob("*.py"))
-    assert owner[1].replace("30 seconds", "{limit}") in steps
+    assert owner[1].replace("30 seconds", "{limit}").replace(BACK["can buy"], "{are_back}") in steps
 
 
 def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(tmp_path: Path) -> None:
