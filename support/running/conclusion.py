@@ -37,7 +37,9 @@ def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
 def verdict_of(results: Path) -> Verdict:
     """What the run with these results says of every promise of the systems that it was run for."""
     written = {promise: len(names) for promise, names in scenarios_by_promise().items()}
-    return judge({one.id: one.system for one in promises().values()}, written, read_results(results))
+    # What the project's own tests prove stands in the catalogue as such, and is no affair of a run.
+    homes = {one.id: one.system for one in promises().values() if one.id in written or not one.tests}
+    return judge(homes, written, read_results(results))
 
 
 def coverage_lines(verdict: Verdict) -> list[str]:
