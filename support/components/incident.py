@@ -168,7 +168,8 @@ class Incident:
         if self.shows_late:
             self.await_end()
         self.settle(limit, since)
-        seen = self.measure(self.traffic.leading, since)
+        measured = [self.measure(name, since) for name in (self.traffic.leading, *self.traffic.beside)]
+        seen = max(measured, key=lambda one: (not one.bounds.recovered, one.bounds.lower))
         verdict = seen.judge(limit, self.traffic.needed) if since else self.decide(seen, limit)
         attach_svg(
             "What customers got", self._picture(seen, limit + (since.after - self.fault if since else 0), verdict)
@@ -207,13 +208,13 @@ class Incident:
     def _told(self, seen: Measurement, since: Moment | None) -> list[str]:
         worst = seen.bounds.worst
         start = since.after if since else worst.last_good if worst else self.fault
-        attempts = self.traffic.attempts(self.traffic.leading)
+        attempts = self.traffic.attempts(seen.probe)
         errors = {one.error for one in attempts if not one.ok and one.start >= start}
         told = [f"{self.traffic.who} were told: {text}" for text in sorted(errors - {""})[:_SHOWN]]
         return [*self.traffic.explain(errors), *told]
 
     def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
-        bounds, who = seen.bounds, self.traffic.leading
+        bounds, who = seen.bounds, seen.probe
         start = since.after if since else self.fault
         return Outage(
             who=self.traffic.all_titles.get(who, who),

@@ -49,6 +49,7 @@ class Traffic:
     instances: list[str] = field(default_factory=list)  # names of the instances that are sold at in turn
     settled_until: float = float("inf")  # all attempts that began before had ended when `settle` was content
     needed: int = NEEDED  # confirmed attempts before and after a fault without which nothing is said
+    beside: Sequence[str] = ()  # probes of the same pace as the leading one: a verdict is about the worst of them
     needed_writes: int = NEEDED  # the same of what they write, where only some of them do
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
@@ -131,16 +132,17 @@ class Traffic:
 
     def _steady(self) -> int:
         """Confirmed in a row before the fault; what failed while the customers warmed up says nothing of the fault."""
-        row = newest_row(self.run.attempts(self.leading))
-        if row.confirmed >= self.needed:
-            self.run.journal.steady_since = row.since
-        return row.confirmed
+        rows = [newest_row(self.run.attempts(name)) for name in (self.leading, *self.beside)]
+        confirmed = min(row.confirmed for row in rows)
+        if confirmed >= self.needed:
+            self.run.journal.steady_since = max(row.since for row in rows)
+        return confirmed
 
     def _in_a_row(self, since: float) -> int:
         """Confirmed after the last failure; none until they have lasted as long as it takes to count as back."""
-        row = newest_row(self.run.attempts(self.leading), since)
-        confirmed = row.confirmed if row.held >= HOLD_S else 0
-        self.settled_until = row.horizon if confirmed >= self.needed else float("inf")
+        rows = [newest_row(self.run.attempts(name), since) for name in (self.leading, *self.beside)]
+        confirmed = min(row.confirmed if row.held >= HOLD_S else 0 for row in rows)
+        self.settled_until = max(row.horizon for row in rows) if confirmed >= self.needed else float("inf")
         return confirmed
 
     def stop(self) -> Journal:
@@ -217,13 +219,14 @@ def begin(world: World, traffic: Traffic) -> None:
 
 def _stop(traffic: Traffic) -> None:
     traffic.stop_all()
-    for answers in _answers(traffic):
-        answers.attach()
+    for name in (traffic.leading, *traffic.beside):
+        for answers in _answers(traffic, name):
+            answers.attach()
 
 
-def _answers(traffic: Traffic) -> Iterator[Answers]:
+def _answers(traffic: Traffic, name: str) -> Iterator[Answers]:
     """How quickly customers were served before anything was done to their system, and from then on."""
-    journal, name = traffic.stop(), traffic.leading
+    journal = traffic.stop()
     attempts = [one for one in journal.attempts(name) if one.start >= journal.steady_since]
     begun = bisect_left(attempts, min(journal.marks.values(), default=inf), key=lambda one: one.planned)
     for when, found in ((NORMAL, attempts[:begun]), (_SINCE, attempts[begun:])):

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
+from support.clients.sql import Row
 from support.components.incident import Incident
 from support.components.traffic import LONGEST_S, Traffic, new_ledger
 from support.matchers import ComplaintMatcher, without_complaints
@@ -18,15 +19,15 @@ from support.systems.svetu.api import CHANGE, MONOLITH, OPEN, OVER_HTTP, PRICE, 
 if TYPE_CHECKING:  # the marketplace knows its customers
     from support.systems.svetu.market import Person, Svetu
 
-_NEW, _LEADING = "publications", "invited-open"
+_NEW, _LEADING, _BESIDE = "publications", "invited-open", "ordinary-open"
 _NEW_RATE = 5.0  # publications a second, beside the other requests
 # Before and after a fault: pages of four seconds, and somewhat fewer publications than come meanwhile.
 _NEEDED, _NEW_NEEDED = 80, 15
-_TITLES = {_NEW: "new listings", _LEADING: "pages from the listings service"}
+_TITLES = {_NEW: "new listings", _LEADING: "pages from the listings service", _BESIDE: "pages from the monolith"}
 _STRICT = "using both sides of the marketplace"
 # Requests a second of each group of customers, as many as the promises name: 50 around a failure, 40 as a load.
 DOING: Mapping[str, Mapping[str, Mapping[str, float]]] = {
-    "using the marketplace": {"invited": {OPEN: 20, SEARCH: 2.5, CHANGE: 2.5}, "ordinary": {OPEN: 15, SEARCH: 10}},
+    "using the marketplace": {"invited": {OPEN: 20, SEARCH: 2.5, CHANGE: 2.5}, "ordinary": {OPEN: 20, SEARCH: 5}},
     _STRICT: {"invited": {OPEN: 15, SEARCH: 5}, "ordinary": {OPEN: 15, SEARCH: 5}},
 }
 _SIDES = {"invited": "microservice", "ordinary": "monolith"}  # who is to answer them at a roll-out of 0 %
@@ -49,9 +50,13 @@ class Customers(Traffic):
 
     def listed(self) -> Iterable[StoredRow] | None:
         """See Traffic: what they have published, as the monolith has it, to which everything is copied."""
-        rows = self.system.stored(MONOLITH, _WRITTEN, f"lg:{self.ledger}:%")
-        notes = [(read_note(str(row["description"])), str(row["title"])) for row in rows]
+        notes = [(read_note(str(row["description"])), str(row["title"])) for row in self.rows()]
         return [row_of_table(one.ledger, one.client, one.seq, title, one.checksum) for one, title in notes if one]
+
+    def rows(self) -> Sequence[Row]:
+        """The same as it is stored; nothing where the table itself is gone. Raises QuestionFailed."""
+        there = self.system.stored(MONOLITH, "SELECT 1 WHERE to_regclass('marketplace_listings') IS NOT NULL")
+        return self.system.stored(MONOLITH, _WRITTEN, f"lg:{self.ledger}:%") if there else []
 
     def noticed(self, attempt: Attempt) -> Attempt:
         """See Traffic."""
@@ -83,7 +88,15 @@ def come(system: Svetu, doing: str) -> Customers:
     probes.append(WriteProbe(_NEW, _NEW_RATE, *new, wrote={"title": title}, refused=_REFUSED))
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
     customers = Customers(
-        run, ledger, _LEADING, needed=_NEEDED, needed_writes=_NEW_NEEDED, titles=_TITLES, groups=groups, system=system
+        run,
+        ledger,
+        _LEADING,
+        beside=[_BESIDE],
+        needed=_NEEDED,
+        needed_writes=_NEW_NEEDED,
+        titles=_TITLES,
+        groups=groups,
+        system=system,
     )
     customers.strict = doing == _STRICT
     system.clean_up("remove what the seller has published", lambda: _remove(customers, seller))
@@ -96,7 +109,7 @@ def _headers(system: Svetu, who: Person) -> Mapping[str, str]:
 
 def _remove(customers: Customers, seller: Person) -> None:
     """What was confirmed and may not be copied yet, and what is stored although nobody was told."""
-    stored = customers.system.stored(MONOLITH, _WRITTEN, f"lg:{customers.ledger}:%")
+    stored = customers.rows()
     numbers = {int(row["id"]) for row in stored} | {int(one.facts["id"]) for one in customers.attempts(_NEW) if one.ok}
     customers.system.remove([(seller, Listing(one, "", PRICE, seller.number)) for one in numbers])
 
