@@ -126,3 +126,10 @@ def test_customers_who_get_nothing_while_others_should_only_wait_are_told_of() -
     incident = happened(Incident(NO_WORLD, customers(away), None))
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))
     assert "customers got nothing: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
+
+
+def test_customers_are_back_only_when_the_last_of_their_kinds_is() -> None:
+    traffic = customers([*attempts(SALES, 1.0), *attempts("pages", 40.0)])
+    traffic.beside, traffic.titles = ["pages"], {"pages": "pages"}
+    verdict = seen_by(happened(Incident(NO_WORLD, traffic, None))).judge(30).verdict
+    assert (verdict.kind, verdict.reason[:22]) == ("broken", "away for at least 39.9")
