@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Generic, TypeVar
 
@@ -27,8 +28,10 @@ class ComplaintMatcher(BaseMatcher[T], Generic[T]):
         description.append_text(self._promise)
 
     def describe_mismatch(self, item: T, mismatch_description: Description) -> None:
-        """What is wrong, worst first."""
-        found = list(self.complaints(item))
+        """What is wrong, worst first; the same words once, with how often they apply."""
+        found = [
+            text if times == 1 else f"{text} ({times} times)" for text, times in Counter(self.complaints(item)).items()
+        ]
         more = f"; and {len(found) - _SHOWN} more" if len(found) > _SHOWN else ""
         mismatch_description.append_text("; ".join(found[:_SHOWN]) + more)
 

@@ -20,15 +20,20 @@ Feature: Sign-in and ownership
 
   Rule: Without a genuine sign-in nothing can be changed
 
-    @SV-203 @SV-204 @critical
+    @critical
     Scenario Outline: Nobody can change a listing with <something>
       When somebody tries to change the listing of a seller with <something>
       Then it is refused because nobody is signed in
       And nothing stored has changed
 
+      @SV-203
+      Examples: Not signed in
+        | something  |
+        | no sign-in |
+
+      @SV-204
       Examples: No genuine sign-in
         | something                     |
-        | no sign-in                    |
         | a forged sign-in              |
         | a sign-in without a signature |
         | an altered sign-in            |

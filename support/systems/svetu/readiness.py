@@ -67,16 +67,16 @@ def _connection(world: World) -> Sequence[str]:
 
 # What the operator is told of, in this order: the nine of the owner's document.
 CHECKS: Mapping[str, Callable[[World], Sequence[str]]] = {
-    "the listings service says that it works": _health,
-    "it can be reached": _connection,
-    "it answers a first request": _visit(DIRECT, _LIST),
+    "the health of the listings service": _health,
+    "its address": _connection,
+    "its first answer": _visit(DIRECT, _LIST),
     **{f"the {name}": partial(_tables, name) for name in DATABASES.values()},
     "the search index": _visit(DIRECT, _SEARCH),
-    "the monolith passes requests on": _visit(INVITED, "open a listing"),
+    "the way from the monolith": _visit(INVITED, "open a listing"),
     "the settings of the roll-out": lambda world: rollout.settings(world).differences(),
     "ten readers at the same moment": _visit(DIRECT, "open a listing", _READERS),
 }
-HEALTH = ("the listings service says that it works", "it answers a first request")
+HEALTH = ("the health of the listings service", "its first answer")
 
 
 @dataclass(frozen=True, slots=True)

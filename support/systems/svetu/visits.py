@@ -122,7 +122,7 @@ def come(world: World, people: Sequence[Person], what: str, at_once: int = 1) ->
         meant = [replace(one, price=one.price + 1) for one in meant] if deed == CHANGE else meant
         visits += (done := _send(system, list(zip(people, meant, strict=True)), deed, which, at_once))
         own = own if deed in READS else [one.listing for one in done]
-    return Visits(f"To {what}", [one.answer for one in visits], visits)
+    return Visits(f"The request to {what}", [one.answer for one in visits], visits)
 
 
 def again(world: World) -> Visits:
@@ -159,7 +159,7 @@ def _meant(system: Svetu, people: Sequence[Person], deed: str, which: str, turn:
     if deed in READS:
         others = system.for_sale(with_pictures=which == _PICTURED, of_shops=which == _OF_SHOP)
         return [own.get(who) or others[(number + turn) % len(others)] for number, who in enumerate(people)]
-    return [own.pop(who, None) or system.settled_listing(who) for who in people]  # who comes twice needs two
+    return [own.pop(who) if who in own else system.settled_listing(who) for who in people]  # who comes twice needs two
 
 
 def are_right() -> ComplaintMatcher[Visits]:

@@ -103,6 +103,10 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
     def inject(fault: Released, *_: Any, **__: Any) -> None:
         open_.append(Injection(fault, "", "", "", "", "", ""))
 
+    def patch(*asked: Any, **_: Any) -> Any:
+        patched.append(asked[2])
+        return asked[2]
+
     monkeypatch.setattr(changed, "injector", lambda _: fake(open=open_, inject=inject))
     monkeypatch.setattr(changed, "look_at", lambda *_: fake(body={}, pods=[]))
     monkeypatch.setattr(changed, "rolled_out", lambda _: True)
@@ -110,7 +114,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",
         unserved=list,
-        cluster=fake(patch=lambda *asked, **_: patched.append(asked[2]) or {"spec": {"template": "another"}}),
+        cluster=fake(patch=patch),
     )
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))
     changed.change(world, "till", {"SHARE": "10"}, "a tenth")

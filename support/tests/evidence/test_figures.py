@@ -39,7 +39,9 @@ def test_who_got_nothing_waited_for_no_answer() -> None:
 def test_customers_before_a_failure_are_told_from_those_since() -> None:
     run = ended(attempts("sales", away=12.0))
     run.journal.marks = {"after": FAULT + 1, "before": FAULT}
-    before, since = _answers(Traffic(run, "ledger", "sales", run.journal, titles={"sales": "sales at the entrance"}))
+    before, since = _answers(
+        Traffic(run, "ledger", "sales", run.journal, titles={"sales": "sales at the entrance"}), "sales"
+    )
     assert (before.who, before.served, before.failed) == ("sales at the entrance", FAULT * RATE, 0)
     assert (since.failed, since.within(99)) == (12 * RATE, 50)
 

@@ -303,10 +303,10 @@ def test_logs_that_are_wrong_say_where(seen: told.Told, words: str) -> None:
 def test_the_operator_is_told_of_nine_checks() -> None:
     well = readiness.Readiness(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
     assert not well.trouble(10)
-    late = replace(well, checks={**well.checks, "it can be reached": (["nobody listens there"], 3.5)})
+    late = replace(well, checks={**well.checks, "its address": (["nobody listens there"], 3.5)})
     assert late.trouble(5) == [
-        "it can be reached: nobody listens there",
-        "it can be reached: it took 3.5 s",
+        "its address: nobody listens there",
+        "its address: it took 3.5 s",
         "all checks together took 7.5 s",
     ]
     assert len(well.checks) == 9

@@ -64,6 +64,7 @@ class Listings:
                         reply, beside = await work(connection, customer, message)
             except Refusal:
                 if method not in CHANGES and sabotaged("failures-as-empty"):
+                    context.set_trailing_metadata((("x-listing-version", "0"),))
                     return empty()
                 raise
             context.set_trailing_metadata(tuple(beside.items()))
