@@ -54,7 +54,7 @@ def called(times: int, only: Collection[str] | None = None) -> ComplaintMatcher[
         for one, number in counted.by_request.items():
             wanted = times if only is None or one in only else 0
             if number and not wanted:
-                found.append(f"the {counted.service} is still called: for {one}")
+                found.append(f"the {counted.service} is still called for requests that must not reach it")
             elif number != wanted:
                 how = "more" if number > times else "less"
                 found.append(f"{how} than {times} calls to the {counted.service} for {one}: {number}")

@@ -69,8 +69,11 @@ class Visit:
 
     def wrong(self) -> list[str]:
         """Why this is not the answer that was to come."""
+        if not self.answer.status:
+            asked = LISTINGS if self.who.direct else MONOLITH
+            return [f"the {asked} does not answer at its address: {cause_of(self.answer)}"]
         if self.answer.status not in (200, 201):  # the statuses that mean "done"
-            return [f"{self.answer.path} was answered {self.answer.status or 'not at all'}: {cause_of(self.answer)}"]
+            return [f"{self.answer.path} was answered {self.answer.status}: {cause_of(self.answer)}"]
         if self.deed not in READS:
             return []
         found = {int(one.get("id", 0)): one for one in api.shown(self.answer)}
