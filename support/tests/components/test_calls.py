@@ -61,6 +61,7 @@ def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[An
         made.runner.inject(fault, alongside=bool(made.runner.open))
 
     monkeypatch.setattr(incident, "let_happen", let_happen)
+    monkeypatch.setattr(disturbed, "injector", lambda _: made.runner)
     yield made
     made.runner.end_all()
 
@@ -126,6 +127,12 @@ def test_two_services_are_disturbed_at_once_and_the_janitor_can_end_both(running
         assert isinstance(remedy, InContainer)
         assert running.exec(remedy.namespace, remedy.pod, remedy.command).code == 0
     assert running.call(PRICE, "/one") == 200
+
+
+def test_a_second_trouble_of_a_service_takes_the_place_of_the_first(running: ProxyCluster, scene: Any) -> None:
+    VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
+    VICTIMS[f"the {PRICE}"].suffer(scene, "cannot be reached", 20)
+    assert (running.call(PRICE), len(scene.runner.open)) == (503, 1)
 
 
 def test_a_fault_that_met_no_call_proves_nothing(scene: Any) -> None:
