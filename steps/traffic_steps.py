@@ -29,7 +29,7 @@ def customers_go_on(context: BehaveContext, doing: str, span: Duration) -> None:
 def no_part_needs_more_memory(context: BehaveContext) -> None:
     """Every instance lives to the end, and needs about as much of these, and of threads, as at the beginning."""
     seen = context.world.things.get(endurance.Endurance)
-    expect(seen, endurance.needs_no_more(), "A part of the system needs more and more")
+    expect(seen, endurance.needs_no_more(), "A part of the system would not last for long under this load")
 
 
 @given("data is being saved in the {store:Store} all the time")
