@@ -23,7 +23,7 @@ Feature: Crashes, lost databases and releases of the marketplace
     @SV-701 @critical @disruptive
     Scenario Outline: No reader notices that <failure>
       When <failure>
-      Then customers are served by the listings service again within <time>
+      Then customers are served by both sides again within <time>
       And no customer was turned away
       And everything that was confirmed to them is there exactly once
 
@@ -44,7 +44,7 @@ Feature: Crashes, lost databases and releases of the marketplace
     Scenario Outline: The <part> recovers when the <database> is back
       When every instance of the <database> is stopped for 15 seconds
       Then the <part> is taken out of service within 15 seconds
-      And customers are served by the listings service again within 30 seconds after the failure has ended
+      And customers are served by both sides again within 30 seconds after the failure has ended
       And nobody was told that the listing does not exist
       And everything that was confirmed to them is there exactly once
       And no instance of the <part> has restarted

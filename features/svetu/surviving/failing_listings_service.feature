@@ -10,7 +10,7 @@ Feature: Failure of the listings service
     Scenario: Nobody is turned away while the listings service is down, and it is used again when it is back
       Given customers are using the marketplace
       When every instance of the listings service is stopped for 30 seconds
-      Then customers are served by the listings service again within 30 seconds after the failure has ended
+      Then customers are served by both sides again within 30 seconds after the failure has ended
       And no customer was turned away
       And 100 % of the invited customers waited at most 750 milliseconds
       And everything that was confirmed to them is there exactly once

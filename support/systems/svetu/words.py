@@ -30,7 +30,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "the readiness of the marketplace": readiness.look_up,
         "the health of the listings service": partial(readiness.look_up, names=readiness.HEALTH),
     },
-    "Back": {"are served by the listings service": "were not served by the listings service"},
+    "Back": {"are served by both sides": "were not served by both sides"},
     "Subjects": {"the settings of the roll-out": rollout.settings},
     "Doing": list(customers.DOING),
     "Group": [market.ORDINARY, market.INVITED],
