@@ -17,6 +17,7 @@ def somebody_does(context: BehaveContext, who: str, deed: str) -> None:
     context.world.things.put(visits.come(context.world, people, deed))
 
 
+@when("meanwhile {number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
 @when("{number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
 def people_do(context: BehaveContext, number: int, people: str, deeds: str, at_once: int) -> None:
     """Each with a listing of their own, or with another one of those that are for sale."""
@@ -46,6 +47,12 @@ def seller_publishes_offers(context: BehaveContext) -> None:
 def both_sides_find_them(context: BehaveContext, limit: Duration) -> None:
     """Each search finds those that fit it, and no other."""
     searches.demand_found(context.world, limit)
+
+
+@then("all checks pass within {limit:Duration}")
+def checks_pass(context: BehaveContext, limit: Duration) -> None:
+    """None of the quick checks of the marketplace finds anything wrong; the time is for all of them together."""
+    expect(context.world.things.get(readiness.Readiness), readiness.pass_within(limit), "The marketplace is not ready")
 
 
 @then("the search index has answered")

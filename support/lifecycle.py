@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 from support.cleaning import raise_first
 from support.cluster import ApiError, Cluster, NotFound
 from support.components.configuration.drift import arrangement, surroundings
-from support.components.diagnosis import known_causes, logged_errors
+from support.components.diagnosis import faults_of_others, known_causes, logged_errors
 from support.components.fault_injection import fault_lasts, restarted_in_vain
 from support.equipment import install_observer, open_fault_desk, source_of_pods
 from support.errors import ExitCode, Refusal
@@ -251,7 +251,8 @@ def _collect(world: World) -> None:
 def _explain(world: World) -> None:
     """The cause that a person would otherwise search for, if a look at the platform finds one."""
     try:
-        causes, found = restarted_in_vain(world), known_causes(world.installation)
+        causes = [*faults_of_others(world.installation), *restarted_in_vain(world)]
+        found = known_causes(world.installation)
         if fault_lasts(world):  # what was found may be the run's own doing
             meanwhile = found
         else:

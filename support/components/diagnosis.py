@@ -18,6 +18,7 @@ from support.components.postgres.cluster import Postgres, agrees_on_one_leader
 from support.components.services import unheard
 from support.components.workloads.workloads import Pod, all_pods, are_complete
 from support.evidence.redaction import redact
+from support.faults import intents
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.install import NotInstalled
 from support.observers.observer import ObserverError
@@ -62,6 +63,15 @@ def diagnose(system: Installation, area: str) -> Finding:
 def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding]:
     """An observation of one area for `eventually`."""
     return lambda _: diagnose(system, area)
+
+
+def faults_of_others(system: Installation) -> list[str]:
+    """What another run has broken in this cluster and nobody has repaired yet; nothing where that may not be read."""
+    try:
+        others = [one for one in intents.read_all(system.cluster) if one.run != system.run]
+    except ApiError:
+        return []
+    return [f"run {one.run} has changed {one.target} on purpose; `holdfast halt` repairs it" for one in others]
 
 
 def known_causes(system: Installation) -> list[str]:

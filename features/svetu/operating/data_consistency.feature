@@ -45,6 +45,8 @@ Feature: Data consistency
 
     @SV-405
     Scenario: No picture and no attribute is there without its listing
+      Agreed is that each belongs to a listing, and that both databases refuse one that does not.
+
       When the databases are looked up
       Then they are exactly as agreed
 
@@ -53,8 +55,8 @@ Feature: Data consistency
     @SV-411 @disruptive
     Scenario Outline: Nothing that is changed while the <part> is away is lost
       When every instance of the <part> is stopped for 60 seconds
-      And 5 ordinary customers publish, open, search for, change and remove a listing one after the other
-      And 5 ordinary customers publish a listing one after the other
+      And meanwhile 5 ordinary customers publish, open, search for, change and remove a listing one after the other
+      And meanwhile 5 ordinary customers publish a listing one after the other
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 30 seconds after the failure has ended
 

@@ -13,7 +13,7 @@ Feature: Marketplace readiness
       both databases, the way from the monolith, the roll-out, and ten readers at once.
 
       When the readiness of the marketplace is looked up
-      Then every answer comes within 10 seconds
+      Then all checks pass within 10 seconds
 
     @SV-109
     Scenario: The marketplace runs with the roll-out that the operator chose
@@ -31,7 +31,7 @@ Feature: Marketplace readiness
     @SV-101 @critical
     Scenario: The listings service says truthfully that it is ready
       When the health of the listings service is looked up
-      Then every answer comes within 3 seconds
+      Then all checks pass within 3 seconds
 
     @SV-102
     Scenario: Whoever is behind an address of the marketplace answers there

@@ -36,7 +36,7 @@ Feature: Failure of the listings service
     @SV-613 @disruptive
     Scenario: An outage never looks like a missing listing or an empty search
       When every instance of the listings database is stopped for 60 seconds
-      And 5 invited customers open and search for a listing one after the other
+      And meanwhile 5 invited customers open and search for a listing one after the other
       Then everybody gets the right listing
       And every answer comes within 750 milliseconds
       When an invited customer opens an unknown listing
@@ -57,6 +57,8 @@ Feature: Failure of the listings service
 
     @SV-608 @disruptive @needs.fault_proxy
     Scenario: A read that fails is tried three times, and all that within half a second
+      A call that fails on the way has not got through. One that is answered with an error is not repeated.
+
       When the next two calls to the listings service fail on the way
       And an invited customer opens a listing
       Then the listings service was called three times for each request
@@ -64,6 +66,7 @@ Feature: Failure of the listings service
       When the listings service cannot be reached for 20 seconds
       And an invited customer opens a listing
       Then the listings service was called three times for each request
+      And everybody gets the right listing
       And every answer comes within 500 milliseconds
 
     @SV-608 @disruptive @needs.fault_proxy
@@ -75,6 +78,8 @@ Feature: Failure of the listings service
 
     @SV-609 @critical @disruptive @needs.fault_proxy
     Scenario: A seller who was not told whether a listing was published tries again, and it is there once
+      The listings service has stored it. In the end a search on either side must find it exactly once.
+
       When the next answer of the listings service is lost
       And an invited customer publishes a listing
       Then it is refused because nobody knows whether it was published

@@ -27,13 +27,10 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
 def trouble(observer: Observer, address: str, within: float, service: str = "") -> str:
     """Why nobody can rely on what it says; empty when it calls itself or this service ready, and only what there is."""
     said = say(observer, address, within, service)
-    if said != SERVING:
-        late = "time is over" in said
-        return (
-            f"the health answer came too late: none within {within:g} s"
-            if late
-            else f"says {said} of {service or 'itself'}"
-        )
+    if "time is over" in said:
+        return f"the health answer came too late: none within {within:g} s"
+    if said != SERVING:  # states and codes are written in capitals, the trouble of a connection is not
+        return f"says {said} of {service or 'itself'}" if said.isupper() else said
     if (other := say(observer, address, within, _NOBODY)) == SERVING:
         return "calls itself ready although it is not: it says the same of a service that does not exist"
     return "" if other == "NOT_FOUND" else f"says {other} of a service that does not exist"

@@ -25,6 +25,7 @@ SIDES = {"monolith": MONOLITH, "microservice": LISTINGS}  # as the first of them
 _PATH = "/api/v1/marketplace"
 _PRIVATE = {"source_type": "c2c"}  # a listing of a private seller: those of shops always stay with the monolith
 TITLE = "Test lamp"  # with which that of every listing of the suite begins
+DESCRIPTION = "Made by the acceptance tests"
 PRICE = Decimal("45.50")  # with cents, which must survive every copy
 _MOST = 100  # listings in one answer
 
@@ -53,7 +54,7 @@ class Listing:
 def new_listing(seller: int) -> Listing:
     """What nobody else sells: its title is found by nothing else."""
     title = f"{TITLE} {secrets.token_hex(6)}"
-    return Listing(0, title, PRICE, seller, "Made by the acceptance tests", key=str(uuid.uuid4()))
+    return Listing(0, title, PRICE, seller, DESCRIPTION, key=str(uuid.uuid4()))
 
 
 def _over_http(method: str, one: Listing, body: Any = None, **headers: str) -> Call:

@@ -30,10 +30,18 @@ FROM {table} l WHERE l.storefront_id IS NULL
 _DIGESTS = "SELECT id, md5(one::text) AS digest FROM ({all}) AS one"
 _SOME = "SELECT * FROM ({all}) AS one WHERE id = ANY(%s)"
 _INDEX = """
-SELECT coalesce(l.id, d.listing_id) AS id, d.listing_id IS NOT NULL AS found
+SELECT coalesce(l.id, d.listing_id) AS id, d.listing_id IS NOT NULL AS found,
+  coalesce(l.status = 'active' AND NOT l.is_deleted, false) AS for_sale
 FROM listings l FULL JOIN search_documents d ON d.listing_id = l.id
 WHERE (coalesce(l.status = 'active' AND NOT l.is_deleted, false)) <> (d.listing_id IS NOT NULL)
+  OR (d.price, d.category_id) <> (l.price, l.category_id)
+  OR NOT tsvector_to_array(d.document) @> tsvector_to_array(to_tsvector('simple', l.title))
 """
+_INDEXED = {  # whether the index has it, and whether it is for sale
+    (True, False): "removed listings are still found",
+    (False, True): "listings for sale are not found",
+    (True, True): "the search index has other words, another price or another category than the listing",
+}
 _SHOWN = 5  # listings of which each difference is named
 _SEEN = 10  # listings that people look at on both sides
 
@@ -45,7 +53,7 @@ class InStep:
     number: int  # private listings of the monolith
     missing: Mapping[str, Collection[int]]  # side -> listings that only the other one has
     different: Sequence[tuple[Row, Row]]  # of the monolith, of the listings service
-    index: Sequence[Row] = ()  # what is found and not for sale, or the other way round
+    index: Sequence[Row] = ()  # what the index has otherwise than it is
     seen: Sequence[Visit] = field(default=())  # how people see the listings of the scenario, on either side
     apart: Collection[int] = ()  # every listing of which anything differs
 
@@ -101,8 +109,8 @@ def complaints(both: InStep) -> list[str]:
     for old, new in both.different:
         told = "; ".join(differences(old, new, list(old)))
         found.append(f"{_cause(old, new)}: listing {old['id']} in the {LISTINGS}: {told}")
-    for found_too, cause in ((True, "removed listings are still found"), (False, "listings for sale are not found")):
-        if wrong := [int(row["id"]) for row in both.index if row["found"] is found_too]:
+    for kind, cause in _INDEXED.items():
+        if wrong := [int(row["id"]) for row in both.index if (row["found"], row["for_sale"]) == kind]:
             found.append(f"{cause}: {_some(wrong)}")
     return found + [text for one in both.seen for text in _wrongly_seen(one)]
 

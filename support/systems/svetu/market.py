@@ -21,13 +21,13 @@ from support.components.configuration.changed import change
 from support.components.installation import InsideWay, Installation
 from support.components.postgres import tables
 from support.components.postgres.cluster import Postgres
-from support.components.traffic import Traffic
+from support.components.traffic import LONGEST_S, Traffic
 from support.components.web.logs import parsed
 from support.components.web.metrics import figures_of
 from support.components.workloads.workloads import Pod
 from support.expect import expect
 from support.systems.svetu import api, customers
-from support.systems.svetu.api import COPIER, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
+from support.systems.svetu.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
 from support.systems.svetu.reasons import REASONS
 from support.systems.svetu.settings import Own
 from support.waiting import Broken, Deadline, Unknown, eventually
@@ -53,6 +53,11 @@ SELECT id, title, price, user_id, description, storefront_id,
 FROM marketplace_listings l
 WHERE (storefront_id IS NOT NULL) = %s AND status = 'active' AND NOT is_deleted AND title NOT LIKE %s
   AND (NOT %s OR EXISTS (SELECT FROM listing_images WHERE listing_id = l.id)) ORDER BY id LIMIT 100
+"""
+# By title and description the suite's own, and older than any scenario lasts. Customers write a mark of their ledger.
+_LEFT = """
+SELECT id, user_id FROM marketplace_listings WHERE NOT is_deleted AND title LIKE %s
+  AND (description = %s OR starts_with(description, 'lg:')) AND created_at < now() - make_interval(secs => %s)
 """
 
 
@@ -108,7 +113,10 @@ class Svetu(Installation):
         self._sellers[listing.id] = who
 
     def _remove_made(self) -> None:
+        """Also what runs have left that were killed."""
         self.remove([(self._sellers[one.id], one) for one in self.made.values() if not one.removed])
+        left = self.stored(MONOLITH, _LEFT, f"{TITLE} %", DESCRIPTION, LONGEST_S)
+        self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in left])
 
     def publish(self, who: Person, one: Listing) -> Listing:
         """The same listing with its number. Raises Broken when it is not confirmed."""

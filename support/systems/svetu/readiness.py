@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import ClassVar
 
 from support.clients.sql import QuestionFailed
-from support.components.looked_up import Answers
 from support.components.postgres import tables
 from support.components.postgres.cluster import Postgres
 from support.components.workloads import grpc_health
@@ -80,19 +78,23 @@ HEALTH = ("the health of the listings service", "its first answer")
 
 
 @dataclass(frozen=True, slots=True)
-class Readiness(Answers):
+class Readiness:
     """What came of each check, and the seconds that it took."""
 
-    unserved: ClassVar[str] = "The marketplace is not ready"
     checks: Mapping[str, tuple[Sequence[str], float]]
 
-    def trouble(self, limit: float) -> Sequence[str]:
-        """See Answers: the limit is for all checks together."""
+    def complaints(self, limit: float) -> Sequence[str]:
+        """What has not passed, or not in time; the limit is for all checks together."""
         wrong = [f"{name}: {text}" for name, (told, _) in self.checks.items() for text in told]
         late = [f"{name}: it took {took:.1f} s" for name, (_, took) in self.checks.items() if took > _ANSWER_S]
         whole = sum(took for _, took in self.checks.values())
         late += [f"all checks together took {whole:.1f} s"] if whole > limit else []
         return [*wrong, *late]
+
+
+def pass_within(limit: float) -> ComplaintMatcher[Readiness]:
+    """Matches when every check has passed, and all of them in so many seconds."""
+    return without_complaints(f"every check passed, all within {limit:g} s", lambda seen: seen.complaints(limit))
 
 
 def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:

@@ -207,7 +207,8 @@ class Settings(Agreement):
         nobody = self.unread and not all(told["the number of invited customers"] for told in self.told)
         cause = "nobody is invited, because the list stands under a name that no program reads"
         strange = [f"{self.unread:g} settings have a name that no program reads"] if self.unread else []
-        return [*([cause] if nobody else []), *found, *strange]
+        hint = ["the monolith reads its settings only when it starts"] if found and not self.unread else []
+        return [*([cause] if nobody else []), *found, *strange, *hint]
 
 
 def settings(world: World) -> Settings:

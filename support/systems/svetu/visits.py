@@ -80,6 +80,8 @@ class Visit:
         if self.listing.id not in found:
             if not any(found):
                 return [f"an outage looked like an empty success, or a listing is not found: {self.listing.id}"]
+            if self.deed != OPEN:
+                return [f"listing {self.listing.id} is not among those that are found"]
             told = ", ".join(f"{number}" for number in found)
             return [f"customers got the listings that others had asked for: {told} instead of {self.listing.id}"]
         shown, wanted = found[self.listing.id], list(self.listing.pictures)

@@ -12,9 +12,11 @@ from support.components import served
 from support.components.calls import counted, pauses
 from support.components.calls.proxy import CallProxy
 from support.components.configuration import changed
+from support.components.diagnosis import faults_of_others
 from support.components.postgres import tables
 from support.components.web.endurance import MEMORY, Endurance, needs_no_more
 from support.faults.base import Injection
+from support.faults.intents import Intent
 from support.faults.processes import Place
 from support.faults.releases import Released
 from support.tests.controls.control import fake
@@ -154,3 +156,9 @@ def test_a_service_may_publish_another_port_than_its_members_have() -> None:
     assert place_of("orders.shop:5433", 5432) == ("orders.shop", 5433)
     assert place_of("10.0.0.1", 5432) == ("10.0.0.1", 5432)
     assert place_of("fd00::1", 5432) == ("fd00::1", 5432)
+
+
+def test_an_open_fault_of_another_run_is_a_cause() -> None:
+    bodies = [Intent("one", run, "released", "shop/till", "", 60, []).body() for run in ("ours", "killed")]
+    system: Any = fake(run="ours", cluster=fake(list=lambda *_, **__: bodies))
+    assert faults_of_others(system) == ["run killed has changed shop/till on purpose; `holdfast halt` repairs it"]

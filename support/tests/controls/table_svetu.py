@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from support.systems.svetu.breaker import Trials
 from support.systems.svetu.market import BREAKER
+from support.systems.svetu.readiness import Readiness
 from support.systems.svetu.searches import Offers
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.svetu.test_market_promises import (
@@ -61,6 +62,7 @@ CONTROLS: dict[str, Control] = {
         Offers("x", []),
         **{"svetu/searches.market_of": None},
     ),
+    "quick checks": thing(Readiness({"one": ([], 0.1)}), Readiness({"one": (["nobody listens"], 0.1)})),
     "source of a search": thing(searched("index"), searched("table")),
     "connections of the listings service": looked_at("svetu/readiness.connections", {"a": 10}, {"a": 11}),
     "refusals of the listings service": thing(RIGHT, HELPED, **{"svetu/visits.market_of": _logged(1)}),

@@ -64,6 +64,7 @@ def searched(source: str) -> Visits:
         (visit(answer({"data": PAGE | {"price": "45.00"}})), "price is 45.00 instead of 45.5"),
         (visit(refusal(503, "temporarily_unavailable")), "was answered 503: temporarily_unavailable"),
         (visit(answer({"data": PAGE | {"images": PICTURES[::-1]}}), listing=PICTURED), "stand in another order"),
+        (visit(answer({"data": [PAGE | {"id": 6}]}), api.SEARCH), "listing 5 is not among those that are found"),
         (Visits("Nobody", []), "nobody came"),
     ],
 )
@@ -185,8 +186,9 @@ REMOVED = replace(LAMP, removed=True)
         (other(version=2, price=Decimal(45)), "a changed listing kept its old content on the other side"),
         (other(pictures="b, a"), "the pictures of a listing stand in another order on the other side"),
         (other(title="Lump"), "a listing was copied with another content"),
-        (replace(SAME, index=[{"id": 5, "found": True}]), "removed listings are still found"),
-        (replace(SAME, index=[{"id": 5, "found": False}]), "listings for sale are not found"),
+        (replace(SAME, index=[{"id": 5, "found": True, "for_sale": False}]), "removed listings are still found"),
+        (replace(SAME, index=[{"id": 5, "found": False, "for_sale": True}]), "listings for sale are not found"),
+        (replace(SAME, index=[{"id": 5, "found": True, "for_sale": True}]), "the search index has other words"),
         (replace(SAME, seen=OTHERS.visits), "sees something else: customers got the listings that others"),
         (replace(SAME, seen=visit(answer({"data": PAGE}), listing=REMOVED).visits), "a removed listing is still there"),
         (replace(SAME, seen=visit(answer({"data": [PAGE, PAGE]}), api.SEARCH).visits), "created two listings"),
@@ -302,9 +304,9 @@ def test_logs_that_are_wrong_say_where(seen: told.Told, words: str) -> None:
 
 def test_the_operator_is_told_of_nine_checks() -> None:
     well = readiness.Readiness(dict.fromkeys(readiness.CHECKS, ((), 0.5)))
-    assert not well.trouble(10)
+    assert not well.complaints(10)
     late = replace(well, checks={**well.checks, "its address": (["nobody listens there"], 3.5)})
-    assert late.trouble(5) == [
+    assert late.complaints(5) == [
         "its address: nobody listens there",
         "its address: it took 3.5 s",
         "all checks together took 7.5 s",
@@ -332,3 +334,10 @@ def test_a_side_without_its_database_is_asked_at_its_own_address(
     market: Any = fake(parts=parts, profile=load_profile("svetu"), **ways)
     assert str(Svetu.way_to(market, MONOLITH)) == monolith
     assert vars(Svetu.way_to(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")
+
+
+def test_what_a_killed_run_has_left_is_removed_by_its_seller() -> None:
+    removed: list[Any] = []
+    market: Any = fake(made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
+    Svetu._remove_made(market)
+    assert [(who.number, one.id) for who, one in removed] == [(1, 9)]

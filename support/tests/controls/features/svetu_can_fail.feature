@@ -173,3 +173,12 @@ Feature: Sentences about the marketplace can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The quick checks
+    Given a shop whose "quick checks" is "<state>"
+    Then all checks pass within 10 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
