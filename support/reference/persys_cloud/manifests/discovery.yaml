@@ -81,6 +81,16 @@ data:
         errors
         log
     }
+  # For the suite alone: a DNS server that answers, and knows no name.
+  Empty: |
+    persys.local:1053 {
+        template ANY ANY {
+            rcode NXDOMAIN
+        }
+        prometheus :9153
+        health :8080
+        ready :8181
+    }
 ---
 apiVersion: v1
 kind: Service

@@ -9,6 +9,9 @@ from collections import deque
 from pathlib import Path
 from urllib.parse import parse_qsl, urlencode
 
+from ref_common.errors import Refusal
+from ref_common.pages import application
+from ref_common.web import Service
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import FileResponse, JSONResponse, RedirectResponse, Response
@@ -16,9 +19,6 @@ from starlette.routing import Route
 
 from persys_cloud.settings import GitHub
 from persys_cloud.web import body_of
-from ref_common.errors import Refusal
-from ref_common.pages import application
-from ref_common.web import Service
 
 USER = {"id": 4711, "login": "octo-anna", "name": "Anna Octo"}
 REPOSITORIES = [
@@ -76,7 +76,9 @@ class StandIn:
         if asked.get("client_id") != self._settings.github_client_id or "redirect_uri" not in asked:
             raise HTTPException(404)
         self._codes.append(code := secrets.token_hex(10))  # as long as GitHub's
-        return RedirectResponse(f"{asked['redirect_uri']}?{urlencode({'code': code, 'state': asked.get('state', '')})}", 302)
+        return RedirectResponse(
+            f"{asked['redirect_uri']}?{urlencode({'code': code, 'state': asked.get('state', '')})}", 302
+        )
 
     async def exchange(self, request: Request) -> Response:
         """A token for a code, once. GitHub tells of mistakes with the status 200."""

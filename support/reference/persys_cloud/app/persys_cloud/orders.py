@@ -2,14 +2,15 @@
 
 import re
 from collections.abc import Mapping
-from typing import Annotated, Literal
+from typing import Annotated, Final, Literal
 
 import yaml
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError
 from pydantic.alias_generators import to_camel
 
 HOST_PORTS = range(20000, 30000)  # below are those of the server's own programs, above those of its connections
-CONTAINER, COMPOSE, REPOSITORY = "docker-container", "docker-compose", "git-compose"
+CONTAINER: Final = "docker-container"
+COMPOSE, REPOSITORY = "docker-compose", "git-compose"
 _VARIABLES_BYTES = 32 * 1024
 _HIGHEST_PORT = 65535
 
@@ -17,7 +18,9 @@ _HIGHEST_PORT = 65535
 def _published(text: str) -> str:
     host, _, inner = text.partition(":")
     if not (host.isdecimal() and inner.isdecimal() and int(host) in HOST_PORTS and 0 < int(inner) <= _HIGHEST_PORT):
-        raise ValueError(f"a port of the server from {HOST_PORTS[0]} to {HOST_PORTS[-1]} is needed, a colon, and its own")
+        raise ValueError(
+            f"a port of the server from {HOST_PORTS[0]} to {HOST_PORTS[-1]} is needed, a colon, and its own"
+        )
     return text
 
 
@@ -55,8 +58,8 @@ class Resources(BaseModel):
     """Cores and megabytes: set aside on the server, and the limits of a single container."""
 
     model_config = ConfigDict(extra="forbid")
-    cpu_usage: float = Field(0.05, ge=0.01, le=1024)  # the kernel gives no smaller share; no server has more
-    memory_usage: int = Field(32, ge=16, le=2**24)  # with less no container starts; no server has more
+    cpu_usage: float = Field(default=0.05, ge=0.01, le=1024)  # the kernel gives no smaller share; no server has more
+    memory_usage: int = Field(default=32, ge=16, le=2**24)  # with less no container starts; no server has more
 
 
 class Order(Shape):
@@ -67,8 +70,8 @@ class Order(Shape):
     type: Literal["docker-container", "docker-compose", "git-compose"]
     image: Image | None = None
     command: list[str] = []
-    compose: str | None = Field(None, max_length=64 * 1024)
-    compose_dir: str | None = Field(None, pattern=r"^(\./)?[\w-]+(/[\w-]+)*$")
+    compose: str | None = Field(default=None, max_length=64 * 1024)
+    compose_dir: str | None = Field(default=None, pattern=r"^(\./)?[\w-]+(/[\w-]+)*$")
     git_repo: Address | None = None
     branch: Branch = "main"
     env_vars: Variables = {}

@@ -4,9 +4,9 @@ from pathlib import Path
 from typing import ClassVar, Literal
 
 from pydantic import Field, SecretStr
+from ref_common.settings import Settings
 
 from persys_cloud.sabotages import WORDS
-from ref_common.settings import Settings
 
 ClientCertificate = Literal["required", "optional"]
 

@@ -14,12 +14,12 @@ from typing import Any
 
 import httpx
 from prometheus_client import Counter
+from ref_common import log
+from ref_common.errors import Refusal
 from starlette.requests import Request
 
 from persys_cloud.settings import Signing
 from persys_cloud.web import target_of
-from ref_common import log
-from ref_common.errors import Refusal
 
 SCHEDULERS = "prow-scheduler"  # the addressee of what agents send, whichever instance gets it
 REFUSED = Counter("auth_refused_total", "Requests whose sender was not believed", ["code"])

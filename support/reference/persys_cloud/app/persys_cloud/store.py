@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from typing import Any
 
 import httpx
+from ref_common import calls, log
+from ref_common.errors import Refusal
 
 from persys_cloud.settings import Cloud
 from persys_cloud.web import KEPT
-from ref_common import calls, log
-from ref_common.errors import Refusal
 
 ABSENT = 0  # the revision of a key that is not there
 
@@ -77,7 +77,12 @@ class Store:
         return next(iter(found.values()), None)
 
     async def write(
-        self, puts: Mapping[str, str], deletes: Iterable[str] = (), *, at: Mapping[str, int] | None = None, lease: str = "0"
+        self,
+        puts: Mapping[str, str],
+        deletes: Iterable[str] = (),
+        *,
+        at: Mapping[str, int] | None = None,
+        lease: str = "0",
     ) -> int:
         """All changes or none: only while the keys of `at` have these revisions. The new revision, 0 for none."""
         conditions = [{"key": _coded(key), "target": "MOD", "mod_revision": one} for key, one in (at or {}).items()]

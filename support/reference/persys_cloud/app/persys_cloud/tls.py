@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import Any
 
 from prometheus_client import Counter
+from ref_common import log
 from starlette.requests import Request
 from uvicorn.protocols.http.h11_impl import H11Protocol
 
 from persys_cloud.settings import ClientCertificate
-from ref_common import log
 
 REFUSED = Counter("tls_refused_total", "Connections that were not let in", ["reason"])
 # What OpenSSL says of a certificate (X509_V_ERR_...), and of a connection without one -> the reason.

@@ -4,9 +4,8 @@ import os
 
 import httpx
 from prometheus_client import Gauge
-from starlette.requests import Request
-
 from ref_common.errors import Refusal
+from starlette.requests import Request
 
 LONGEST_BODY = 256 * 1024  # bytes
 # The other side closes an idle connection after 5 s: it is given up before, so that no request meets that moment.

@@ -5,17 +5,17 @@ import time
 from datetime import UTC, datetime
 
 import httpx
+from ref_common import calls, log
+from ref_common.background import again_and_again
+from ref_common.pages import application
+from ref_common.sabotage import sabotaged
+from ref_common.web import Service
 
 from persys_cloud.agent.engine import Engine
 from persys_cloud.agent.pages import Pages
 from persys_cloud.settings import Agent
 from persys_cloud.signatures import SCHEDULERS, Signatures
 from persys_cloud.web import KEPT
-from ref_common import calls, log
-from ref_common.background import again_and_again
-from ref_common.pages import application
-from ref_common.sabotage import sabotaged
-from ref_common.web import Service
 
 _CALL_S = 1.0  # for a heartbeat: the next one may reach another scheduler
 _LOOK_S = 0.5  # between two looks whether one is due; after a failure it is due at once

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import Any
 
 import httpx
-
-from persys_cloud.orders import Program, Resources
 from ref_common.errors import Refusal
 from ref_common.sabotage import sabotaged
+
+from persys_cloud.orders import Program, Resources
 
 MANAGED, WORKLOAD, SPEC, SERVICES = "persys.managed", "workloadId", "persys.spec", "persys.services"
 _DOCKER, _PODMAN = "/v1.41", "/v4.0.0/libpod"  # its two sets of pages; podman's own list is cheaper, and has exit codes

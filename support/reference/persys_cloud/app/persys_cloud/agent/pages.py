@@ -7,6 +7,10 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 from prometheus_client import Gauge
+from ref_common import log
+from ref_common.errors import Refusal
+from ref_common.pages import taken
+from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
@@ -18,10 +22,6 @@ from persys_cloud.agent.work import Work
 from persys_cloud.orders import Command
 from persys_cloud.settings import Agent
 from persys_cloud.web import LONGEST_BODY, body_of
-from ref_common import log
-from ref_common.errors import Refusal
-from ref_common.pages import taken
-from ref_common.sabotage import sabotaged
 
 CONTAINERS = Gauge("persys_agent_containers", "Containers of workloads at the last look", ["status"])
 _USUAL_LINES, _MOST_LINES = 200, 2000  # of output
@@ -60,7 +60,10 @@ class Pages:
         others = [(method, path) for method in ("GET", "POST") for path in self._runs]
         stamp = self._signed.check(request, body, others if sabotaged("sign-body-only") else ())
         # A message may be signed one window ahead, and is then good for two.
-        while self._nonces and now - self._nonces[oldest := next(iter(self._nonces))] > 2 * self._settings.agent_hmac_window_s:
+        while (
+            self._nonces
+            and now - self._nonces[oldest := next(iter(self._nonces))] > 2 * self._settings.agent_hmac_window_s
+        ):
             del self._nonces[oldest]
         if stamp.nonce in self._nonces and self._settings.replay_check:
             raise signatures.refusal("auth_replayed")

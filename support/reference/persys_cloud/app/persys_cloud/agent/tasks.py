@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from prometheus_client import Counter, Gauge
-
 from ref_common import log
 from ref_common.errors import Refusal
 

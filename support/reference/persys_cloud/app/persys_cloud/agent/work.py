@@ -7,11 +7,12 @@ import signal
 import tempfile
 from collections.abc import AsyncIterator, Mapping
 
+from ref_common.sabotage import sabotaged
+
 from persys_cloud.agent.engine import SERVICES, SPEC, WORKLOAD, Engine, NoImage
 from persys_cloud.agent.tasks import Failed, Task
 from persys_cloud.orders import Command, Program, Resources, services_of
 from persys_cloud.settings import Agent
-from ref_common.sabotage import sabotaged
 
 _FILE = "compose.yaml"
 _GIT_S = 60.0  # for one clone
@@ -111,7 +112,9 @@ class Work:
                 async with self._worker(task, "starting"):
                     there = await self._fitting(command)
                     for name, program in programs.items():
-                        await self._engine.start(there.get(name) or await self._engine.create(name, program, labels, limits))
+                        await self._engine.start(
+                            there.get(name) or await self._engine.create(name, program, labels, limits)
+                        )
                     return
             except NoImage as lacking:
                 if (image := str(lacking)) in pulled:

@@ -6,6 +6,11 @@ import itertools
 import json
 import secrets
 
+from ref_common import request as numbers
+from ref_common.background import again_and_again
+from ref_common.pages import application
+from ref_common.sabotage import sabotaged
+from ref_common.web import Service
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
@@ -16,11 +21,6 @@ from persys_cloud.gateway.sign_in import SignIn
 from persys_cloud.settings import Gateway
 from persys_cloud.store import Store
 from persys_cloud.web import body_of, target_of
-from ref_common import request as numbers
-from ref_common.background import again_and_again
-from ref_common.pages import application
-from ref_common.sabotage import sabotaged
-from ref_common.web import Service
 
 _ORDER = "/workloads/schedule"
 _PASSED_ON = {

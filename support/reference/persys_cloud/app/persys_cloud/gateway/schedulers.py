@@ -16,13 +16,13 @@ import dns.rcode
 import httpx
 from dns.rdatatype import SRV, A
 from prometheus_client import Counter, Gauge
+from ref_common import calls, log
+from ref_common.errors import Refusal
+from ref_common.sabotage import sabotaged
 
 from persys_cloud import tls
 from persys_cloud.settings import Gateway
 from persys_cloud.web import KEPT
-from ref_common import calls, log
-from ref_common.errors import Refusal
-from ref_common.sabotage import sabotaged
 
 KNOWN = Gauge("api_gateway_schedulers", "Schedulers in use", ["source"])
 ATTEMPTS = Counter("api_gateway_scheduler_attempts_total", "Calls to schedulers", ["outcome"])
@@ -92,7 +92,9 @@ class Schedulers:
             self._known, self._found_at, self._error = {one.address: one for one in usable}, time.monotonic(), ""
         except (OSError, LookupError, dns.exception.DNSException) as error:
             if not self._error:
-                log.event("discovery_failed", "service discovery names no scheduler", logging.WARNING, reason=str(error))
+                log.event(
+                    "discovery_failed", "service discovery names no scheduler", logging.WARNING, reason=str(error)
+                )
             self._error = str(error) or type(error).__name__
             if time.monotonic() - self._found_at > self._settings.discovery_grace_s:
                 self._known = {}
@@ -163,4 +165,6 @@ class Schedulers:
     async def _attempt(self, one: Scheduler, within: float, method: str, target: str, **sent: Any) -> httpx.Response:
         timeout = httpx.Timeout(within, connect=min(within, _CONNECT_S))
         name = {"sni_hostname": self._settings.prow_tls_server_name}  # verified, whatever address is dialled
-        return await self._client.request(method, f"https://{one.address}{target}", timeout=timeout, extensions=name, **sent)
+        return await self._client.request(
+            method, f"https://{one.address}{target}", timeout=timeout, extensions=name, **sent
+        )

@@ -10,6 +10,9 @@ from urllib.parse import urlencode
 
 import httpx
 import jwt
+from ref_common import calls, log
+from ref_common.errors import Refusal
+from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
@@ -17,9 +20,6 @@ from persys_cloud.settings import Gateway
 from persys_cloud.signatures import REFUSED
 from persys_cloud.store import Store
 from persys_cloud.web import KEPT
-from ref_common import calls, log
-from ref_common.errors import Refusal
-from ref_common.sabotage import sabotaged
 
 ISSUER = "persys-gateway"
 _STATES, _TOKENS = "/gateway/oauth-states/", "/gateway/github-tokens/"
@@ -65,7 +65,10 @@ class SignIn:
         begun = await self._store.get(key)
         if not (begun and await self._store.write({}, [key], at={key: begun.revision})) and self._checks:
             raise _refusal("bad_state")
-        ours = {"client_id": settings.github_client_id, "client_secret": settings.github_client_secret.get_secret_value()}
+        ours = {
+            "client_id": settings.github_client_id,
+            "client_secret": settings.github_client_secret.get_secret_value(),
+        }
         code = {"code": request.query_params.get("code", "")}
         token = (await self._ask("POST", "/login/oauth/access_token", data=ours | code)).get("access_token")
         if not token:
@@ -88,7 +91,9 @@ class SignIn:
         if not (login and (token := await self._store.get(_TOKENS + login))):
             raise _refusal("bad_token")
         found = await self._ask("GET", "/user/repos", headers={"authorization": f"Bearer {token.value}"})
-        return JSONResponse({"repos": [{name: one[name] for name in ("name", "full_name", "private")} for one in found]})
+        return JSONResponse(
+            {"repos": [{name: one[name] for name in ("name", "full_name", "private")} for one in found]}
+        )
 
     async def _ask(self, method: str, path: str, **sent: Any) -> Any:
         try:

@@ -1,5 +1,8 @@
 """Starts the scheduler: workloads on a port for the holders of certificates, agents on one for signed messages."""
 
+from ref_common.background import again_and_again
+from ref_common.pages import application
+from ref_common.web import Service
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
@@ -15,9 +18,6 @@ from persys_cloud.scheduler.servers import Servers
 from persys_cloud.settings import Scheduler
 from persys_cloud.signatures import SCHEDULERS, Signatures
 from persys_cloud.store import Store
-from ref_common.background import again_and_again
-from ref_common.pages import application
-from ref_common.web import Service
 
 _NO_DATABASE = "the database cannot be reached"
 _CAMPAIGN_S = 0.5  # a lease that has ended is noticed so soon
@@ -42,8 +42,14 @@ def main() -> None:
 
     async def health(_request: Request) -> Response:
         well = store.mode == "normal"
-        state = {"status": "healthy" if well else "degraded", "mode": store.mode, "reason": "" if well else _NO_DATABASE}
-        return JSONResponse(state | {"instance": settings.pod_name, "leader": leader.leads, "settings": settings.told()})
+        state = {
+            "status": "healthy" if well else "degraded",
+            "mode": store.mode,
+            "reason": "" if well else _NO_DATABASE,
+        }
+        return JSONResponse(
+            state | {"instance": settings.pod_name, "leader": leader.leads, "settings": settings.told()}
+        )
 
     async def take_leave() -> None:
         if service.draining:

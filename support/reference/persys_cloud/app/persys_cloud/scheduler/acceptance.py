@@ -9,6 +9,12 @@ import random
 from functools import partial
 from typing import Any
 
+from ref_common import log, request
+from ref_common.background import later
+from ref_common.errors import Refusal
+from ref_common.pages import invalid, taken
+from ref_common.sabotage import sabotaged
+
 from persys_cloud.orders import CONTAINER, Order
 from persys_cloud.scheduler import figures
 from persys_cloud.scheduler.agents import Agents
@@ -17,11 +23,6 @@ from persys_cloud.scheduler.records import PLACEMENT, Node, Records, Workload, h
 from persys_cloud.scheduler.repairs import DROPPED
 from persys_cloud.settings import Scheduler
 from persys_cloud.store import Away
-from ref_common import log, request
-from ref_common.background import later
-from ref_common.errors import Refusal
-from ref_common.pages import invalid, taken
-from ref_common.sabotage import sabotaged
 
 _TRIES = 50  # to be quicker than the other schedulers; with two rivals a few are enough
 _PAUSE_S = (0.001, 0.01)  # between two of them, at random
@@ -96,14 +97,18 @@ class Acceptance:
                 node, reasons = choose(order, known, self._settings.placement)
                 workload = self._record(order, node, client)
                 if await self._records.save(workload, {PLACEMENT: known.placement}, placed=True):
-                    log.event("placed", "a server was chosen", workload_id=order.id, node_id=node.node_id, reasons=reasons)
+                    log.event(
+                        "placed", "a server was chosen", workload_id=order.id, node_id=node.node_id, reasons=reasons
+                    )
                     return workload, node
                 await asyncio.sleep(random.uniform(*_PAUSE_S))  # noqa: S311, a pause, not a secret
         raise Away
 
     def _record(self, order: Order, node: Node, client: str) -> Workload:
         number = numbers.request_id if (numbers := request.present.get()) else ""
-        workload = Workload(**dict(order), node_id=node.node_id, spec_hash=hash_of(order), request_id=number, client=client)
+        workload = Workload(
+            **dict(order), node_id=node.node_id, spec_hash=hash_of(order), request_id=number, client=client
+        )
         if sabotaged("drop-every-fifth") and next(self._count) % _DROPPED_EVERY == 0:
             return workload.changed(last_action=DROPPED)
         return workload.shown_as("Running", "it runs") if sabotaged("running-at-acceptance") else workload

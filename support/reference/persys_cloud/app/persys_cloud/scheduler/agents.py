@@ -6,13 +6,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import httpx
+from ref_common import calls, log
 
 from persys_cloud.orders import COMPOSE, CONTAINER, REPOSITORY, Command
 from persys_cloud.scheduler.records import Node, Workload
 from persys_cloud.settings import Scheduler
 from persys_cloud.signatures import Signatures
 from persys_cloud.web import KEPT
-from ref_common import calls, log
 
 _RUN = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/compose/clone"}
 _AS_ORDERED = {"spec_hash", "image", "command", "ports", "volumes", "resources", "compose", "compose_dir", "branch"}

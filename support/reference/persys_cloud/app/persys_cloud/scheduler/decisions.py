@@ -2,10 +2,11 @@
 
 from datetime import timedelta
 
+from ref_common.sabotage import sabotaged
+
 from persys_cloud.scheduler.agents import Seen
 from persys_cloud.scheduler.records import ENDED, Workload, age, now
 from persys_cloud.settings import Scheduler
-from ref_common.sabotage import sabotaged
 
 RESTART, RECREATE, STOP, REMOVE, MOVE, DUPLICATE = "Restart", "Recreate", "Stop", "Remove", "Move", "RemoveDuplicate"
 ACTIONS = (RESTART, RECREATE, STOP, REMOVE, MOVE, DUPLICATE)

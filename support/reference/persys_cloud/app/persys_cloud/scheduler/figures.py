@@ -1,9 +1,9 @@
 """What a scheduler counts. No label holds an id: there would be new series without end."""
 
 from prometheus_client import Counter, Gauge, Histogram
+from ref_common.sabotage import sabotaged
 
 from persys_cloud.scheduler.decisions import ACTIONS
-from ref_common.sabotage import sabotaged
 
 ORDERS = Counter("prow_scheduler_orders_total", "Orders", ["outcome"])
 CYCLES = Counter("prow_scheduler_reconciliation_cycles_total", "Rounds of repairs", ["result"])

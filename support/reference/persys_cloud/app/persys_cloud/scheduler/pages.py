@@ -5,6 +5,12 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Any, Literal
 
+from ref_common import log
+from ref_common import request as numbers
+from ref_common.background import later
+from ref_common.errors import Refusal
+from ref_common.pages import taken
+from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 from starlette.routing import Route
@@ -21,12 +27,6 @@ from persys_cloud.settings import Scheduler
 from persys_cloud.signatures import REFUSED
 from persys_cloud.store import Away
 from persys_cloud.web import body_of
-from ref_common import log
-from ref_common import request as numbers
-from ref_common.background import later
-from ref_common.errors import Refusal
-from ref_common.pages import taken
-from ref_common.sabotage import sabotaged
 
 _GATEWAY = "api-gateway"  # the only caller who may say for whom it calls
 _USUAL_LINES = 200  # of output

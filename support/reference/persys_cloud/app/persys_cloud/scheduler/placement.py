@@ -3,9 +3,10 @@
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from ref_common.errors import Refusal
+
 from persys_cloud.orders import Order
 from persys_cloud.scheduler.records import ACTIVE, Everything, Node, Workload
-from ref_common.errors import Refusal
 
 _DIGITS = 6  # of cores that count: sums of fractions are not exact
 

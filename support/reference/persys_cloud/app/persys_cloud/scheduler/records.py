@@ -8,11 +8,11 @@ from datetime import UTC, datetime
 from typing import Any, Literal, Self
 
 from pydantic import Field, IPvAnyAddress
+from ref_common import log
+from ref_common.errors import Refusal
 
 from persys_cloud.orders import Id, Order, Shape
 from persys_cloud.store import ABSENT, Entry, Store
-from ref_common import log
-from ref_common.errors import Refusal
 
 NODES, WORKLOADS, TOMBSTONES, PLACEMENT = "/nodes/", "/workloads/", "/tombstones/", "/prow/placement"
 ACTIVE, INACTIVE = "active", "Inactive"
@@ -33,7 +33,7 @@ def age(moment: datetime) -> float:
 class Record(Shape):
     """Something in the database."""
 
-    revision: int = Field(ABSENT, exclude=True)
+    revision: int = Field(default=ABSENT, exclude=True)
 
     @classmethod
     def of(cls, entry: Entry) -> Self:
@@ -61,7 +61,7 @@ class Registration(Heartbeat):
     hostname: str = Field(min_length=1)
     total_cpu: float = Field(gt=0, allow_inf_nan=False)
     total_memory: int = Field(gt=0)
-    labels: dict[str, str] = {}
+    labels: dict[str, str] = Field(default_factory=dict)
 
 
 class Node(Record):
@@ -73,7 +73,7 @@ class Node(Record):
     hostname: str = ""
     total_cpu: float = 0
     total_memory: int = 0
-    labels: dict[str, str] = {}
+    labels: dict[str, str] = Field(default_factory=dict)
     status: str = ACTIVE
     inactive_since: datetime | None = None
     last_heartbeat: datetime = Field(default_factory=now)

@@ -6,6 +6,10 @@ import time
 from collections import Counter, deque
 from typing import Any
 
+from ref_common import log, request
+from ref_common.errors import Refusal
+from ref_common.sabotage import sabotaged
+
 from persys_cloud.scheduler import decisions, figures
 from persys_cloud.scheduler.agents import Agents, Seen
 from persys_cloud.scheduler.decisions import ACTIONS, DUPLICATE, FORGET, MOVE
@@ -26,9 +30,6 @@ from persys_cloud.scheduler.records import (
 from persys_cloud.scheduler.roles import Leadership
 from persys_cloud.settings import Scheduler
 from persys_cloud.store import Store
-from ref_common import log, request
-from ref_common.errors import Refusal
-from ref_common.sabotage import sabotaged
 
 STATS = "/reconciliation/stats"
 DROPPED = "Drop"  # the last action of a workload that a deliberate defect never looks at again
@@ -130,7 +131,9 @@ class Repairs:
 
     async def _forget(self, workload: Workload) -> None:
         store, at = self._records.store, {workload.key: workload.revision, **self._leader.condition}
-        await store.write({TOMBSTONES + workload.id: "{}"}, [workload.key], at=at, lease=await store.lease(_TOMBSTONE_S))
+        await store.write(
+            {TOMBSTONES + workload.id: "{}"}, [workload.key], at=at, lease=await store.lease(_TOMBSTONE_S)
+        )
 
     async def _move_from_lost_servers(self, known: Everything) -> None:
         since = {name: node.inactive_since for name, node in known.nodes.items() if node.inactive_since}
@@ -169,7 +172,9 @@ class Repairs:
                 if not (record or await self._records.store.get(TOMBSTONES + workload_id)):
                     orphans.append(workload_id)
                 elif self._leader.leads and self._settings.repair == "on":
-                    self._count(workload_id, DUPLICATE, await self._agents.end(known.nodes[name], workload_id, "remove"))
+                    self._count(
+                        workload_id, DUPLICATE, await self._agents.end(known.nodes[name], workload_id, "remove")
+                    )
         self._orphans = Counter({one: self._orphans[one] + 1 for one in orphans})
         for one in (one for one, rounds in self._orphans.items() if rounds == 2):  # at first it may just have been new
             log.event("orphan_seen", "a container has no record", workload_id=one)

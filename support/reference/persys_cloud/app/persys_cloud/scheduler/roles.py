@@ -6,12 +6,12 @@ import logging
 import time
 
 from prometheus_client import Gauge
+from ref_common import log
+from ref_common.sabotage import sabotaged
 
 from persys_cloud.scheduler.records import Conditions
 from persys_cloud.settings import Scheduler
 from persys_cloud.store import ABSENT, Store
-from ref_common import log
-from ref_common.sabotage import sabotaged
 
 LEADER = "/prow/leader"
 LEADS = Gauge("prow_scheduler_leader", "Whether this scheduler repairs")
@@ -83,7 +83,9 @@ class Announcement:
     def __init__(self, settings: Scheduler, store: Store) -> None:
         self._settings, self._store, self._turn = settings, store, asyncio.Lock()
         self._folder = f"{settings.names}/_prow-scheduler/_tcp/"
-        self._entry = json.dumps({"host": settings.pod_ip, "port": settings.secure_port, "ttl": settings.announce_ttl_s})
+        self._entry = json.dumps(
+            {"host": settings.pod_ip, "port": settings.secure_port, "ttl": settings.announce_ttl_s}
+        )
         self._lease, self._withdrawn, self._ends = "", False, not sabotaged("announce-forever")
 
     async def renew(self) -> None:

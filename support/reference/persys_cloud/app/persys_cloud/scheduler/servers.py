@@ -4,6 +4,9 @@ import json
 import logging
 from typing import Any
 
+from ref_common import log
+from ref_common.errors import Refusal
+from ref_common.pages import taken
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
@@ -13,15 +16,14 @@ from persys_cloud.scheduler.roles import Leadership
 from persys_cloud.settings import Scheduler
 from persys_cloud.store import ABSENT
 from persys_cloud.web import body_of
-from ref_common import log
-from ref_common.errors import Refusal
-from ref_common.pages import taken
 
 
 class Servers:
     """The two pages for agents, and the leader's look at who has fallen silent."""
 
-    def __init__(self, settings: Scheduler, records: Records, signed: signatures.Signatures, leader: Leadership) -> None:
+    def __init__(
+        self, settings: Scheduler, records: Records, signed: signatures.Signatures, leader: Leadership
+    ) -> None:
         self._settings, self._records, self._signed, self._leader = settings, records, signed, leader
 
     async def register(self, request: Request) -> Response:
@@ -73,7 +75,11 @@ class Servers:
                 lost = node.model_copy(update={"status": INACTIVE, "inactive_since": now()})
                 if await self._records.save(lost, self._leader.condition):
                     log.event("node_inactive", "a server is silent", logging.WARNING, node_id=node.node_id)
-            elif node.inactive_since and age(node.inactive_since) > settings.node_forget_after_s and node.node_id not in used:
+            elif (
+                node.inactive_since
+                and age(node.inactive_since) > settings.node_forget_after_s
+                and node.node_id not in used
+            ):
                 await store.write({}, [node.key], at={node.key: node.revision, **self._leader.condition})
         await self._name([node for node in seen.nodes.values() if node.status == ACTIVE])
 
