@@ -69,7 +69,7 @@ data:
     persys.local:1053 {
         etcd {
             path /skydns
-            endpoint http://etcd:2379
+            endpoint http://{$ETCD_ENDPOINTS}
         }
         cache 1 {
             success 1000 1 0
@@ -128,6 +128,7 @@ spec:
           args: [-conf, /etc/coredns/Corefile]
           env:
             - {name: GOMAXPROCS, value: "1"}   # it mostly waits
+            - {name: ETCD_ENDPOINTS, value: "etcd:2379"}
           ports:
             - {name: dns, containerPort: 1053, protocol: UDP}
             - {name: dns-tcp, containerPort: 1053, protocol: TCP}

@@ -11,6 +11,7 @@ from support.systems.persys_cloud.checks import Check, moment_of
 from support.systems.persys_cloud.cloud import COMPLETED, FAILED, RUNNING, STOPPED, Order, cloud_of
 from support.systems.persys_cloud.engines import Event
 from support.systems.persys_cloud.records import WORKLOADS
+from support.waiting import Unknown
 from support.world import World
 
 _CLOCKS_S = 0.05  # by which the clocks of two machines may differ
@@ -93,7 +94,12 @@ def look(world: World) -> list[Story]:
 
 def demand_true(world: World, limit: float) -> None:
     """Raises Broken unless every status has followed the engine within `limit` seconds, and never gone before it."""
-    stories = look(world)
+
+    def complaints() -> list[str]:
+        return [text for one in look(world) for text in one.complaints(limit)]
+
+    if not (stories := look(world)):
+        raise Unknown("nothing was ordered")
     rows = [(one.order.id, " → ".join(change.status for change in one.changes)) for one in stories]
     attach_table("Every status", ["workload", "in this order"], rows)
-    _TRUE.now([text for one in stories for text in one.complaints(limit)] if stories else ["nothing was ordered"])
+    _TRUE.soon(world, complaints)  # a container may have ended a moment ago; nothing else comes right by waiting

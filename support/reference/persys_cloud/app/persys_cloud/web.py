@@ -1,17 +1,12 @@
-"""What the cloud's programs share beyond the common package: bounded bodies, kept connections, one more figure."""
-
-import os
+"""What the cloud's programs share beyond the common package: bounded bodies, and kept connections."""
 
 import httpx
-from prometheus_client import Gauge
 from ref_common.errors import Refusal
 from starlette.requests import Request
 
 LONGEST_BODY = 256 * 1024  # bytes
 # The other side closes an idle connection after 5 s: it is given up before, so that no request meets that moment.
 KEPT = httpx.Limits(max_connections=200, max_keepalive_connections=4, keepalive_expiry=3)
-
-Gauge("process_threads", "Threads of the program").set_function(lambda: len(os.listdir("/proc/self/task")))
 
 
 async def body_of(request: Request) -> bytes:
