@@ -1,4 +1,4 @@
-"""What the cloud's checks say of each way in which a promise can be broken, and that the catalogues fit the features."""
+"""What the cloud's checks say of each way in which a promise can be broken; its catalogues fit each other."""
 
 from __future__ import annotations
 
