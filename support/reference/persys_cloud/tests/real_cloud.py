@@ -1,7 +1,6 @@
 """The cloud as real processes: etcd, a gateway, two schedulers, two agents and the stand-in for GitHub.
 
 Each agent has a stand-in for its engine, and there is no DNS server: the gateway uses its configured address.
-A test file that needs it names this module in `pytest_plugins`: then all files share one cloud.
 """
 
 from __future__ import annotations
@@ -11,14 +10,11 @@ import itertools
 import shutil
 import ssl
 import subprocess
-import tempfile
-from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 import httpx
-import pytest
 import yaml
 from ref_processes import Program
 from ref_testing import HERE, PYTHON, free_port, surroundings, until
@@ -152,11 +148,3 @@ class Cloud:
     def remove(self, *names: str) -> None:
         """Returns when they are gone."""
         until(lambda: all([self.customer.delete(f"/workloads/{name}").status_code == 404 for name in names]))  # noqa: C419
-
-
-@pytest.fixture(scope="session")
-def cloud() -> Iterator[Cloud]:
-    """One cloud for all tests: each has workloads of its own."""
-    # Not in pytest's own folder: the path of a socket must be short.
-    with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as ending:
-        yield Cloud(Path(folder), ending)

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import tempfile
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -12,8 +16,15 @@ from real_cloud import JOB, SERVERS, Cloud
 from ref_processes import ANYBODY
 from ref_testing import until
 
-pytest_plugins = ["real_cloud"]
 ORDER = "/workloads/schedule"
+
+
+@pytest.fixture(scope="module")
+def cloud() -> Iterator[Cloud]:
+    """One cloud for all tests: each has workloads of its own."""
+    # Not in pytest's own folder: the path of a socket must be short.
+    with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as ending:
+        yield Cloud(Path(folder), ending)
 
 
 def test_a_workload_is_run_stopped_started_and_removed(cloud: Cloud) -> None:
