@@ -6,7 +6,8 @@ from starlette.requests import Request
 
 LONGEST_BODY = 256 * 1024  # bytes
 # The other side closes an idle connection after 5 s: it is given up before, so that no request meets that moment.
-KEPT = httpx.Limits(max_connections=200, max_keepalive_connections=4, keepalive_expiry=3)
+# With more than 20 at once none is kept, and each call costs a handshake just when there is the least time for it.
+KEPT = httpx.Limits(max_connections=200, max_keepalive_connections=20, keepalive_expiry=3)
 
 
 async def body_of(request: Request) -> bytes:
