@@ -45,7 +45,8 @@ from support.tests.persys_cloud.sights import (
 
 _QUICK, _LEADS, _EXPIRED = [asked(0)], Leaders(["s1"], "s1"), {"expired": 1}
 _SIGN_IN, _TOKEN = ["/login/oauth/authorize", "/login/oauth/access_token", "/user"], {"gho_0123456789abcdef": "token"}
-_NO_ORDER, _OUTCOMES = {"announced.new_order": {}}, {"order_book.outcomes": {"w": {"ok"}, "x": {"fail"}}}
+_NO_ORDER: dict[str, dict[str, str]] = {"announced.new_order": {}}
+_OUTCOMES = {"order_book.outcomes": {"w": {"ok"}, "x": {"fail"}}}
 _NO_ROOM = [answer(409, error={"details": {"reasons": {"a": ["inactive"]}}})]
 _SIZES = {"a": {"totalCpu": 4, "totalMemory": 4096}}
 _HALF = {"nodeId": "a", "resources": {"cpu_usage": 2, "memory_usage": 32}}
