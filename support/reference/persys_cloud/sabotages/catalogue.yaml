@@ -54,7 +54,7 @@
   steps: [{switch: status-words}]
 - id: PC-S-08
   kind: live
-  change: "COORDINATION=off: no leader, and records are written without looking whether they have changed"
+  change: "COORDINATION=off: no leader, and records are written a moment late, without looking whether they have changed"
   must_fail: [PC-117, PC-305, PC-652]
   named_cause: "two schedulers lead at the same time"
   origin: defect known in the real system

@@ -25,6 +25,7 @@ from support.waiting import Unknown
 from support.world import World
 
 _TIMES = 10  # that one order is sent
+_FELT_S = 2.0  # in which every order is promised its answer
 _ONCE = Check(
     "one answer that takes it, one server, one start", "An order that was sent several times was not started once"
 )
@@ -58,13 +59,18 @@ def send(
     return list(accepted.values())
 
 
+def _why_not(answer: Answer) -> str:
+    waited = f"the customer had to wait {answer.seconds:.1f} s in vain: " if answer.seconds > _FELT_S else ""
+    return waited + cause_of(answer)
+
+
 def place(world: World, orders: Sequence[Order], at_once: int = 0, *, meant: bool = True) -> None:
     """Customers order these. Raises Broken when one is not accepted: nothing could be said of it afterwards."""
     cloud = cloud_of(world)
     count_from_now(world)
     send(cloud, orders, at_once=at_once)
     world.things.put(Served([one.answers[-1] for one in orders]))
-    refused = [f"{one.id}: {cause_of(one.answers[-1])}" for one in orders if one not in cloud.orders]
+    refused = [f"{one.id}: {_why_not(one.answers[-1])}" for one in orders if one not in cloud.orders]
     Check("every order accepted", "A good order was not accepted").now([*cloud.astray(), *refused] if refused else ())
     if meant:
         cloud.meant = orders

@@ -26,7 +26,7 @@ from persys_cloud.store import Away
 
 _TRIES = 50  # to be quicker than the other schedulers; with two rivals a few are enough
 _PAUSE_S = (0.001, 0.01)  # between two of them, at random
-_DROPPED_EVERY, _INLINE_LOOK_S = 5, 0.2  # of deliberate defects
+_DROPPED_EVERY, _INLINE_LOOK_S, _CARELESS_S = 5, 0.2, 0.3  # of deliberate defects
 
 
 class Acceptance:
@@ -96,6 +96,8 @@ class Acceptance:
                     return known.workloads[order.id], None
                 node, reasons = choose(order, known, self._settings.placement)
                 workload = self._record(order, node, client)
+                if not self._settings.coordination:  # so that a rival comes between look and record every time
+                    await asyncio.sleep(_CARELESS_S)
                 if await self._records.save(workload, {PLACEMENT: known.placement}, placed=True):
                     log.event(
                         "placed", "a server was chosen", workload_id=order.id, node_id=node.node_id, reasons=reasons
