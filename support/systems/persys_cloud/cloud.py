@@ -6,7 +6,6 @@ import itertools
 import math
 import os
 import secrets
-import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -14,6 +13,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from support.clients.http import Answer
+from support.cluster.clock import refined
 from support.components.installation import Installation
 from support.components.traffic import Traffic
 from support.components.web.logs import parsed
@@ -26,13 +26,12 @@ from support.systems.persys_cloud.reasons import REASONS
 from support.systems.persys_cloud.records import NODES, WORKLOADS, Record, Records
 from support.systems.persys_cloud.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, Own
 from support.systems.persys_cloud.ways import ANSWER_S, Request, Way
-from support.waiting import Unknown
+from support.waiting import SYSTEM_CLOCK, Unknown
 from support.world import World
 
 OURS, STAND_IN = "hf-", "t-"  # how the ids of the suite's workloads begin, and those of its servers
 RUNNING, STOPPED, COMPLETED, FAILED, GONE = "Running", "Stopped", "Completed", "Failed", "gone"
 GONE_ASTRAY = "the gateway goes on calling a scheduler that is gone"
-_SAME_CLOCK_S = 2.0  # the cluster tells its time to a second: a smaller difference is none
 _FORGOTTEN_S = 3600.0  # after so long a workload of the suite belongs to a run that was killed
 _AT_ONCE = 8  # requests at the same time where nobody waits for them
 _REMOVAL_S = 120.0  # for the most that a scenario orders, on a busy machine
@@ -79,7 +78,7 @@ class PersysCloud(Installation):
         self.meant: Sequence[Order] = ()  # those that "it" and "they" stand for
         self.answers: list[Answer] = []  # all that gateway, schedulers and agents have given
         self.server = ""  # that "this server" stands for
-        self._world, self._numbers, self._started = world, itertools.count(1), time.time()
+        self._world, self._numbers, self._started = world, itertools.count(1), SYSTEM_CLOCK.now()
         self._ports: set[int] = set()
 
     @cached_property
@@ -119,7 +118,7 @@ class PersysCloud(Installation):
 
     def now(self) -> float:
         """The cluster's wall clock, in seconds."""
-        return time.time() + self._clock_ahead
+        return SYSTEM_CLOCK.now() + self._clock_ahead
 
     @property
     def started(self) -> float:
@@ -128,8 +127,7 @@ class PersysCloud(Installation):
 
     @cached_property
     def _clock_ahead(self) -> float:
-        ahead = self.cluster.now().timestamp() - time.time()
-        return ahead if abs(ahead) > _SAME_CLOCK_S else 0.0
+        return refined(self.cluster.now()) - SYSTEM_CLOCK.now()
 
     # Ways.
 
@@ -208,7 +206,7 @@ class PersysCloud(Installation):
 
     def log_of(self, part: str) -> str:
         """What the instances of a part have written since the scenario began, and a moment before."""
-        container, seconds = self.profile.entry(part).container, math.ceil(time.time() - self._started) + 1
+        container, seconds = self.profile.entry(part).container, math.ceil(SYSTEM_CLOCK.now() - self._started) + 1
         pods = [pod for pod in self.parts.pods(part) if pod.ip and not pod.leaving]
         return "\n".join(self.cluster.logs(self.namespace, pod.name, container, since_s=seconds) for pod in pods)
 

@@ -18,11 +18,11 @@
   must_fail: []
   steps:
     - patch: {kind: configmap, name: persys-cloud-settings, body: {data: {RESPONSE_DELAY_MS: "20", START_DELAY_S: "5"}}}
-  restart: [Deployment/github-stub, Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]
+  restart: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]
 - id: PC-H-04
   kind: live
   change: "talkative: each JSON object begins with a field that nobody asked for, and the log has every detail"
   must_fail: []
   steps:
     - patch: {kind: configmap, name: persys-cloud-settings, body: {data: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}}
-  restart: [Deployment/github-stub, Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]
+  restart: [Deployment/prow-scheduler, StatefulSet/persys-agent, Deployment/api-gateway]

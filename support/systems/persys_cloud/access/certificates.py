@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from typing import ClassVar
 
 from cryptography import x509
@@ -30,9 +30,9 @@ _STRANGER, _SOMEBODY_ELSE = "nobody.invalid", "somebody-else"
 _REAL_NAME = Check("the name in the customer's certificate", "A customer can order under the name of somebody else")
 
 
-def made_up(name: str, authority: str = "") -> dict[str, str]:
+def made_up(cloud: PersysCloud, name: str, authority: str = "") -> dict[str, str]:
     """A certificate and its key that the platform's authority has never seen: signed by another one, or by itself."""
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
+    key, now = ec.generate_private_key(ec.SECP256R1()), cloud.cluster.now()
     subject, issuer = (x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, one)]) for one in (name, authority or name))
     unsigned = x509.CertificateBuilder(
         issuer, subject, key.public_key(), x509.random_serial_number(), now - _DAY, now + _DAY
@@ -47,9 +47,9 @@ def made_up(name: str, authority: str = "") -> dict[str, str]:
 # What somebody shows, and the reason for which it is refused. Made-up ones claim the name of the gateway.
 CREDENTIALS: Mapping[str, tuple[Callable[[PersysCloud], dict[str, str]], str]] = {
     "no certificate": (lambda _: {}, "no_certificate"),
-    "a self-signed certificate": (lambda cloud: made_up(cloud.own.gateway_name), "self_signed"),
+    "a self-signed certificate": (lambda cloud: made_up(cloud, cloud.own.gateway_name), "self_signed"),
     "a certificate of another authority": (
-        lambda cloud: made_up(cloud.own.gateway_name, _STRANGER),
+        lambda cloud: made_up(cloud, cloud.own.gateway_name, _STRANGER),
         "unknown_authority",
     ),
     "an expired certificate": (lambda cloud: cloud.certificate(cloud.own.expired_certificate), "expired"),

@@ -54,7 +54,7 @@ def look(world: World) -> Heard:
 
 def of_another_authority(cloud: PersysCloud) -> Mapping[str, str]:
     """A certificate with the right name."""
-    return made_up(cloud.own.scheduler_name, "another authority")
+    return made_up(cloud, cloud.own.scheduler_name, "another authority")
 
 
 def for_another_name(cloud: PersysCloud) -> Mapping[str, str]:
