@@ -34,8 +34,10 @@ async def ask(question: Mapping[str, Any]) -> Answer:
 
 async def _http(question: Mapping[str, Any], within: float) -> Answer:
     headers: dict[str, str] = dict(question.get("headers", {}))
-    body = None
-    if question.get("json") is not None:
+    body, typed = None, "content-type" in map(str.lower, headers)
+    if typed and isinstance(question.get("json"), str):
+        body = question["json"].encode()  # a text of a type of its own, such as a form with a file
+    elif question.get("json") is not None:
         body = json.dumps(question["json"]).encode()
         headers.setdefault("content-type", "application/json")
     method = str(question.get("method", "GET"))
