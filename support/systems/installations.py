@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 
 from support.components.installation import Installation
 from support.components.web.any_system import AnySystem
+from support.systems.bud_stack.platform import BudStack
 from support.systems.hello_dd.store import HelloDD
 from support.systems.jewelry_shop.shop import JewelryShop
 from support.systems.svetu.market import Svetu
@@ -16,6 +17,7 @@ _OF_ITS_OWN: Mapping[str, Callable[[World], Installation]] = {
     "jewelry-shop": JewelryShop,
     "hello-dd": HelloDD,
     "svetu": Svetu,
+    "bud-stack": BudStack,
 }
 
 

@@ -19,11 +19,13 @@ WORDS = frozenset(
         "outcomes-as-success",
         "ownership-unchecked",
         "placement-constant",
+        "projects-stored-late",
         "role-from-request",
         "session-end-unchecked",
         "slow-two-percent",
         "state-guards-off",
         "token-only-decoded",
         "uniqueness-by-lookup",
+        "workflows-forgotten",
     }
 )

@@ -103,15 +103,16 @@ async def add_cloud_model(visit: Visit) -> Json:
         workflow = await form.store(rows, workflow)
     if not form.trigger_workflow:
         return workflows.shown(workflow)
+    model = uuid4()
     try:
         await _demand_known(means, workflow["inputs"]["uri"])
-        await rules.keep(lambda: _store(means, workflow))
+        await rules.keep(lambda: _store(means, workflow, model))
     except Refusal as refusal:
         async with means.store.rows() as rows:
             failing = "UPDATE workflow SET status = 'failed', reason = %s WHERE id = %s AND status = 'in_progress'"
             await rows.all(failing, refusal.message, workflow["id"])
         raise
-    return workflows.shown(workflow | {"status": "completed"})
+    return workflows.shown(workflow | {"status": "completed", "inputs": workflow["inputs"] | {"model_id": model}})
 
 
 async def _claim(rows: Rows, inputs: Json) -> None:
@@ -129,8 +130,8 @@ async def _demand_known(means: Means, uri: str) -> None:
         raise Refusal(400, "unknown_origin", "The model comes from an unknown origin.") from None
 
 
-async def _store(means: Means, workflow: Json) -> None:
-    inputs, model = workflow["inputs"], uuid4()
+async def _store(means: Means, workflow: Json, model: UUID) -> None:
+    inputs = workflow["inputs"]
     async with means.store.rows() as rows:
         await _claim(rows, inputs)
         source = (await rows.the("provider", "SELECT type FROM provider WHERE id = %s", inputs["provider_id"]))["type"]

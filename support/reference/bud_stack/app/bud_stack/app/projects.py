@@ -2,10 +2,12 @@
 
 import secrets
 from typing import Any, Literal
-from uuid import UUID
+from uuid import UUID, uuid4
 
 from psycopg.types.json import Jsonb
 from pydantic import ConfigDict
+from ref_common.background import later
+from ref_common.sabotage import sabotaged
 
 from bud_stack.access import digest
 from bud_stack.app import rules, tables
@@ -82,9 +84,16 @@ async def make(rows: Rows, account: Any, form: Project) -> Json:
 async def create(visit: Visit) -> Json:
     """Under a name that none of the caller's own has."""
     caller, form = await visit.caller(), await visit.read(Project)
-    async with visit.means.store.rows() as rows:
-        await rules.claim(rows, "project", form.name, caller.id)
-        return _told(await make(rows, caller.id, form))
+
+    async def store() -> Json:
+        async with visit.means.store.rows() as rows:
+            await rules.claim(rows, "project", form.name, caller.id)
+            return _told(await make(rows, caller.id, form))
+
+    if sabotaged("projects-stored-late"):
+        later(store, 3)  # seconds: some are always waiting when the database goes
+        return {"object": "project", "project": {"id": uuid4(), "name": form.name}}
+    return await store()
 
 
 @page("GET /projects/")

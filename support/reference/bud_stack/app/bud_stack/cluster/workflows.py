@@ -44,7 +44,7 @@ class Workflows:
                 "sys_db_pool_size": 10,  # two for each of five jobs at a time
                 "log_level": "WARNING",
                 # Both fixed, so that a new pod takes over.
-                "executor_id": settings.service_name,
+                "executor_id": settings.pod_name if sabotaged("workflows-forgotten") else settings.service_name,
                 "application_version": "1",
             }
         )
