@@ -493,7 +493,7 @@ document:
   quick start:
     scripts/setup.sh, automatic choice: {ids: [HF-09], how: "the profile's cluster, else k3d, kind, and without Docker the project's own platform"}
     scripts/health-check.sh, all services run: [BS-602]
-    run_auth_tests.sh: {ids: [BS-101, BS-102, BS-121, BS-123, BS-124, BS-126, BS-141, BS-144, BS-147, BS-161, BS-163], tag: bud-auth}
+    run_auth_tests.sh: {ids: [BS-101, BS-102, BS-121, BS-123, BS-124, BS-126, BS-141, BS-144, BS-147, BS-161, BS-163], tag: bud-stack.auth}
     scripts/teardown.sh: [HF-06, HF-09]
   set-up options:
     setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "the platform k3d"}
@@ -504,10 +504,10 @@ document:
     docker-compose-e2e.yaml, lightweight: {ids: [HF-09], how: "the project's own platform, one command and no Docker; it is a Kubernetes all the same"}
   # The kinds are selections (HF-08); with run_auth_tests.sh above every promise of the system is in exactly one list.
   test suites:
-    pytest tests/e2e/workflows/: {ids: [BS-201, BS-221, BS-261, BS-262, BS-264, BS-265, BS-266, BS-267, BS-401], tag: bud-workflows}
-    pytest tests/e2e/flows/: {ids: [BS-301, BS-302, BS-303, BS-307, BS-403, BS-404, BS-408], tag: bud-flows}
-    pytest tests/e2e/integrations/: {ids: [BS-241, BS-321, BS-341, BS-342, BS-343, BS-344, BS-345, BS-346, BS-405, BS-406, BS-602], tag: bud-integrations}
-    performance/: {ids: [BS-501, BS-502, BS-505], tag: bud-performance}
+    pytest tests/e2e/workflows/: {ids: [BS-201, BS-221, BS-261, BS-262, BS-264, BS-265, BS-266, BS-267, BS-401], tag: bud-stack.workflows}
+    pytest tests/e2e/flows/: {ids: [BS-301, BS-302, BS-303, BS-307, BS-403, BS-404, BS-408], tag: bud-stack.flows}
+    pytest tests/e2e/integrations/: {ids: [BS-241, BS-321, BS-341, BS-342, BS-343, BS-344, BS-345, BS-346, BS-405, BS-406, BS-602], tag: bud-stack.integrations}
+    performance/: {ids: [BS-501, BS-502, BS-505], tag: bud-stack.performance}
     "priority_p0, priority_p1, priority_p2": [HF-08]
   directory structure:
     conftest.py, fixtures, helpers: {ids: [HF-11], how: "features, steps and support take their place"}

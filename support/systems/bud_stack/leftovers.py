@@ -13,7 +13,7 @@ from support.systems.bud_stack.work.forms import CANCELLING
 from support.waiting import Deadline
 
 _AT_ONCE = 8  # requests at the same time where nobody waits for them
-_REMOVED_S = 60.0  # seconds: twice as long as a removal is promised to take
+_REMOVED_S = 45.0  # seconds: half as long again as a removal is promised to take
 _MINE = "strpos(lower({}), %s) > 0"
 _PEOPLE = f"(SELECT id FROM account WHERE {_MINE.format('email')})"  # noqa: S608
 # In this order: how each kind is removed, and where those of a scenario are.
@@ -28,13 +28,13 @@ _OPEN = "SELECT id, type, triggered_at FROM workflow WHERE id = ANY(%s::uuid[]) 
 
 
 def remove(system: BudStack) -> None:
-    """Raises Broken when something stays. The scenario's clusters go in any case."""
+    """Raises Broken when something stays; everything else goes all the same, the scenario's clusters last."""
     with ExitStack() as afterwards:
         for target in system.targets:
             afterwards.callback(target.remove)
+        for asked, place in reversed(_THERE.items()):
+            afterwards.callback(_remove_all, system, asked, f"SELECT id FROM {place} AND status <> 'deleted'")  # noqa: S608
         _end_work(system)
-        for asked, place in _THERE.items():
-            _remove_all(system, asked, f"SELECT id FROM {place} AND status <> 'deleted'")  # noqa: S608
 
 
 def _end_work(system: BudStack) -> None:

@@ -68,6 +68,7 @@ class Work:
     made: Mapping[str, Any] = field(default_factory=dict)  # what its workflow has told last
     key: Mapping[str, Any] = field(default_factory=dict, repr=False)  # that opens a model
     counted: Mapping[str, int] | None = None  # questions by instance, before anybody but the platform has asked one
+    cancelled: bool = False  # whether the platform has accepted that
     removed: bool = False
 
     @property

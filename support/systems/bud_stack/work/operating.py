@@ -44,7 +44,8 @@ def cancel(system: BudStack, who: Person | None = None) -> None:
     changes, begun = stored.watch(system) if work.now.status != progress.GOING else None, SYSTEM_CLOCK.now()
     attempt = Attempt("The cancellation", [Tried("the cancellation", answer := system.ask(call))])
     system.world.things.put(replace(attempt, changes=changes) if changes else attempt)
-    work.changed = begun if answer.status == 200 else work.changed
+    if answer.status == 200:
+        work.changed, work.cancelled = begun, True
 
 
 def _remove(system: BudStack) -> None:

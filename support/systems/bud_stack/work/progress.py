@@ -164,6 +164,8 @@ def demand_failed(world: World, limit: float, cause: Cause) -> None:
     """Raises Broken unless the work ends as failed, and the operator has seen why in time."""
     system = platform_of(world)
     works = the_work(system)
+    if cause.end == TERMINATED and not all(work.cancelled for work in works):
+        raise Unknown("no cancellation was accepted: the work may have been over when it came")
     follow(system, works, left(USUAL_S, works[0].changed), "A failure never reached the workflow")
     for work in works:
         expect(work, has_failed(cause, limit), "The operator was not told in time why the work has ended")
