@@ -16,9 +16,10 @@ _AT_ONCE = 8  # requests at the same time where nobody waits for them
 _REMOVED_S = 45.0  # seconds: half as long again as a removal is promised to take
 _MINE = "strpos(lower({}), %s) > 0"
 _PEOPLE = f"(SELECT id FROM account WHERE {_MINE.format('email')})"  # noqa: S608
+_PROJECTS = f"(SELECT id FROM project WHERE created_by IN {_PEOPLE})"  # noqa: S608
 # In this order: how each kind is removed, and where those of a scenario are.
 _THERE = {
-    "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN (SELECT id FROM project WHERE created_by IN {_PEOPLE})",  # noqa: S608, E501
+    "POST /endpoints/{}/delete-workflow": f"endpoint WHERE project_id IN {_PROJECTS}",
     "POST /clusters/{}/delete-workflow": f"cluster WHERE {_MINE.format('name')}",
     "DELETE /models/{}": f"model WHERE {_MINE.format('name')}",
     "DELETE /projects/{}": f"project WHERE created_by IN {_PEOPLE}",

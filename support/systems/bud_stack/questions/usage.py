@@ -59,7 +59,7 @@ class Usage:
     records: Sequence[Record]
     counted: int | None  # by the model; None: it is gone
 
-    def __str__(self) -> str:
+    def __repr__(self) -> str:
         return f"{len(self.questions) + self.answered} questions, {len(self.records)} records, {self.counted} counted"
 
 

@@ -116,7 +116,8 @@ def follow(
         look_at(system, works, closely=closely)
         return [f"it is {work.now}" for work in works if work.now.status == GOING and not until(work.now)]
 
-    system.world.eventually(look, nothing_wrong("work that goes on to its end"), within, reason, pause=often)
+    if any(work.now.status == GOING for work in works):
+        system.world.eventually(look, nothing_wrong("work that goes on to its end"), within, reason, pause=often)
 
 
 def _demand_started(works: Sequence[Work]) -> None:
