@@ -155,8 +155,11 @@ class BudStack(Installation):
         return str(self.do(who, "GET /users/me").told("user.id"))
 
     def project_of(self, who: Person) -> str:
-        """The id of the first one."""
-        return str(self.do(who, "GET /projects/").told("projects")[0]["project"]["id"])
+        """The id of the first one; never that of somebody else, whatever is shown. Raises Unknown without any."""
+        own, shown = self.id_of(who), (one["project"] for one in self.listed(who, "/projects/?", "projects"))
+        if (first := next((one["id"] for one in shown if one["created_by"] == own), None)) is None:
+            raise Unknown("a customer has no project to work with")
+        return str(first)
 
     def new_key(self, who: Person) -> Mapping[str, Any]:
         """Id and key of a new access key for the first project."""

@@ -15,6 +15,7 @@ from pydantic import SecretStr
 from redis import Redis, RedisError
 from ref_common import log
 from ref_common.database import GONE_MS
+from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 
 from bud_stack import messages
@@ -35,6 +36,11 @@ class ClusterService(Trusted, Cached, Stored):
     service_name: str = "budcluster"
     port: int = 3003
     fernet_key: SecretStr
+
+
+def only_pretends() -> bool:
+    """Whether clusters are neither changed nor watched, and everything is said to be well."""
+    return bool(sabotaged("cluster-driver-fake"))
 
 
 class Means:

@@ -9,7 +9,7 @@ from ref_common import log
 from bud_stack import kinds
 from bud_stack.cluster import objects
 from bud_stack.cluster.kubernetes import Failed
-from bud_stack.cluster.means import Means
+from bud_stack.cluster.means import Means, only_pretends
 from bud_stack.web import Json
 
 CLUSTERS = """SELECT cluster.*, workflow_id::text FROM cluster JOIN job USING (id)
@@ -36,6 +36,8 @@ def inventory(means: Means) -> list[Json]:
 
 def look_at_all(means: Means) -> None:
     """Tells budapp what has changed."""
+    if only_pretends():
+        return
     with ThreadPoolExecutor(AT_ONCE) as threads:
         list(threads.map(lambda row: _look_at(means, row), means.rows(CLUSTERS)))
 

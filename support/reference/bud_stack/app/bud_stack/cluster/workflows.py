@@ -14,7 +14,7 @@ from sqlalchemy import URL
 
 from bud_stack import kinds
 from bud_stack.cluster.kubernetes import Failed
-from bud_stack.cluster.means import AGAIN_S, Means
+from bud_stack.cluster.means import AGAIN_S, Means, only_pretends
 from bud_stack.cluster.steps import Cancelled, Steps
 from bud_stack.kinds import COMPLETED, FAILED, STARTED, TERMINATED
 from bud_stack.web import Json
@@ -26,6 +26,7 @@ STEPS_A_MINUTE = 3  # what people are told to expect: real models take their tim
 CLEAN_UPS = 5  # attempts
 CANCELLED = "Cancelled by user"
 CONSTANT = {"cpu_count": 64, "total_nodes": 4, "available_nodes": 4, "url": "http://127.0.0.1:1", "namespace": "bud"}
+BOOKKEEPING = ("check_duplicate_config", "delete_cluster", "delete_namespace")  # steps that make nothing in a cluster
 TOLD = ("url", "namespace", "cpu_count", "total_nodes", "available_nodes")  # to budapp, of what the steps have found
 
 
@@ -83,7 +84,7 @@ class Workflows:
         begun = time.monotonic()
         try:
             steps.go_on()
-            found = CONSTANT if sabotaged("cluster-driver-fake") else getattr(steps, name)() or {}
+            found = CONSTANT if only_pretends() and name not in BOOKKEEPING else getattr(steps, name)() or {}
             steps.go_on(max(0, begun + SHORTEST_S - time.monotonic()))
             if last:
                 self._finish(job)
