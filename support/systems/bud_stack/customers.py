@@ -56,7 +56,8 @@ class Customers(Traffic):
 
 
 def _probe(name: str, rate: float, way: InsideWay, call: Call, **more: Any) -> HttpProbe:
-    headers = {"Host": way.host, **{header: value for header, value in call.headers.items() if value}}
+    told = {"Host": way.host, "X-Correlation-ID": name, **call.headers}  # one for all: equal refusals read alike
+    headers = {header: value for header, value in told.items() if value}
     return HttpProbe(name, rate, [way.base + call.path], headers, call.method, call.body, within=_ANSWER_S, **more)
 
 
