@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from dataclasses import replace
 from email import message_from_string
 from typing import Any
@@ -159,3 +160,14 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
     assert own - {one for entry in catalogue for one in entry["must_fail"]} == {"BS-346"}, (
         "there is no sidecar to break"
     )
+
+
+def test_what_a_scenario_makes_up_is_valid_unique_marked_with_its_run_and_removed() -> None:
+    system, registered = FakePlatform(run="run7"), list[str]()
+    del system.mark
+    system._clean_up = lambda name, _: registered.append(name)
+    people = [system.visitor() for _ in range(20)]
+    assert len({one.email for one in people}) == len({one.password for one in people}) == 20
+    assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", one.email) for one in people)
+    assert all(re.fullmatch(r"Aa1-\w{8,}", one.password) for one in people), "a capital, a letter, a digit and a sign"
+    assert registered == ["remove what the scenario has made on the platform"]
