@@ -105,4 +105,4 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
 def test_the_marketplace_keeps_its_promises(run: Run, selection: str) -> None:
     ran = run(HOLDFAST, "test", "--profile", "svetu", "--tags", selection)
     assert ran.code == 0, ran.text
-    assert re.search(r"\b([1-9]\d*) of \1 checks are green", ran.text), ran.text
+    assert re.search(r"\b([1-9]\d*) of \1 (checks are|check is) green", ran.text), ran.text
