@@ -12,7 +12,7 @@ from support.matchers import ComplaintMatcher, without_complaints
 from support.systems.svetu.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
 from support.systems.svetu.market import INVITED, ORDINARY, TABLES, Svetu, market_of
 from support.systems.svetu.visits import OTHER_PICTURES, Visit
-from support.waiting import Deadline, throughout
+from support.waiting import Deadline, Unknown, throughout
 from support.world import World
 
 _MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # what each side calls the mark of the main picture
@@ -149,8 +149,13 @@ def are_the_same() -> ComplaintMatcher[InStep]:
 
 
 def demand_nothing_copied(world: World, span: float) -> None:
-    """Raises Broken when a listing of this scenario turns up in the listings service within so many seconds."""
+    """Raises Broken when a listing of this scenario turns up in the listings service within so many seconds.
+
+    Raises Unknown when it has published none.
+    """
     system = market_of(world)
+    if not system.made:
+        raise Unknown("nobody has published a listing that could have been copied")
     nothing: ComplaintMatcher[Sequence[Row]] = without_complaints(
         "no new listing in the listings service",
         lambda rows: [f"listing {row['id']} has left the monolith" for row in rows],

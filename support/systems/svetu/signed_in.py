@@ -112,6 +112,8 @@ def demand_passed_on(world: World) -> None:
     """Raises Broken unless the fault proxy has seen the sign-in of each customer on its way to the listings service."""
     system, visits = market_of(world), world.things.get(Visits).visits
     given = {one.answer.request_id: _digest(system.sign_in(one.who)) for one in visits}
+    if not given:
+        raise Unknown("nobody came whose sign-in could have been passed on")
 
     def look(_: Deadline) -> Mapping[str, str]:
         calls = proxy_of(world.installation).calls(LISTINGS)

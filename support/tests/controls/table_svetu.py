@@ -23,8 +23,8 @@ from support.tests.svetu.test_market_promises import (
     steps,
 )
 
-_MARKET = {"svetu/instep.market_of": fake(stored=lambda *_: [], made={})}
-_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={})
+_MARKET = {"svetu/instep.market_of": fake(stored=lambda *_: [], made={5: None})}
+_HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={5: None})
 _TOKEN = "token"
 # The first digits of the digest of "Bearer token".
 _SEEN = {"request_id": "r1", "token": "b22ac30e61f624d5"}

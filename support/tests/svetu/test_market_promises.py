@@ -14,7 +14,7 @@ from support.clients.http import Answer, Call
 from support.components.refusals import is_refused_because
 from support.matchers import ComplaintMatcher
 from support.profiles import load_profile
-from support.systems.svetu import api, instep, readiness, reasons, rollout, told, visits, words
+from support.systems.svetu import api, instep, readiness, reasons, rollout, signed_in, told, visits, words
 from support.systems.svetu.api import LISTINGS, MONOLITH, Listing
 from support.systems.svetu.market import Person, Svetu
 from support.systems.svetu.visits import Visit, Visits
@@ -341,3 +341,12 @@ def test_what_a_killed_run_has_left_is_removed_by_its_seller() -> None:
     market: Any = fake(made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
     Svetu._remove_made(market)
     assert [(who.number, one.id) for who, one in removed] == [(1, 9)]
+
+
+def test_where_nobody_came_nobody_knows(monkeypatch: pytest.MonkeyPatch) -> None:
+    for module in (instep, signed_in):
+        monkeypatch.setattr(module, "market_of", lambda _: fake(made={}))
+    with pytest.raises(Unknown, match="nobody has published"):
+        instep.demand_nothing_copied(fake(), 1)
+    with pytest.raises(Unknown, match="nobody came"):
+        signed_in.demand_passed_on(fake(things=fake(get=lambda _: Visits("Nobody", []))))
