@@ -111,7 +111,7 @@ class Observer:
             {"kind": "http", "url": base + one.path, "method": one.method, "headers": one.headers, "json": one.body}
             for one in calls
         ]
-        return [_http_answer(one) for one in self._ask_often(questions, at_once, within)]
+        return [_http_answer(one) for one in self.ask_several(questions, at_once, within)]
 
     def ask_grpc(self, base: str, calls: Sequence[Call], at_once: int = 1, within: float = 5.0) -> list[HttpAnswer]:
         """The same over gRPC. Each body is a message in base64, and so is the text of an answer 200.
@@ -121,7 +121,7 @@ class Observer:
         questions = [
             {"kind": "grpc", "url": base + one.path, "headers": one.headers, "message": one.body} for one in calls
         ]
-        return [_http_answer(one) for one in self._ask_often(questions, at_once, within)]
+        return [_http_answer(one) for one in self.ask_several(questions, at_once, within)]
 
     def ask_sql(
         self,
@@ -171,7 +171,7 @@ class Observer:
         """The addresses and ports, of these, where nobody listens. Who does not answer at all may only be protected."""
         asked = list(places)
         questions = [{"kind": "tcp", "host": host, "port": port} for host, port in asked]
-        answers = self._ask_often(questions, len(asked), within) if asked else []
+        answers = self.ask_several(questions, len(asked), within) if asked else []
         return {place for place, answer in zip(asked, answers, strict=True) if answer["refused"]}
 
     def ask_dns(self, host: str, *, within: float = 3.0, node: str | None = None) -> list[str]:
@@ -188,8 +188,8 @@ class Observer:
     def _ask(self, question: dict[str, Any], within: float, node: str | None) -> dict[str, Any]:
         return self._agent(node).call("POST", "ask", {**question, "within": within}, within + _TRAVEL_S)
 
-    def _ask_often(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[dict[str, Any]]:
-        """The answers to several questions, so many of them asked at the same time, `within` seconds each."""
+    def ask_several(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[dict[str, Any]]:
+        """The answers to questions in the agent's own form, so many asked at the same time, `within` seconds each."""
         question = {"kind": "several", "questions": questions, "at_once": at_once, "within": within}
         rounds = math.ceil(len(questions) / at_once)
         return list(self._agent(None).call("POST", "ask", question, within * rounds + _TRAVEL_S)["answers"])

@@ -41,6 +41,8 @@ class HttpProbe:
     expect_words: str = ""
     within: float = 5.0  # seconds of one attempt
     sending_s: float = 0.0  # seconds of these for which the request is on its way, as on a slow line
+    tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
+    kept: bool = False  # whether connections are used again
 
     def spec(self) -> Spec:
         """The agent's form of it."""
@@ -58,6 +60,8 @@ class HttpProbe:
             "expect_headers": dict(self.expect_headers),
             "expect_words": self.expect_words,
             "sending_s": self.sending_s,
+            "tls": dict(self.tls),
+            "kept": self.kept,
         }
 
 
@@ -101,6 +105,7 @@ class WriteProbe:
     open: Sequence[Sign] = ()
     method: str = "POST"
     within: float = 12.0  # seconds of one attempt: a usual deadline of 10 s and 2 s of travel
+    tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
 
     def spec(self) -> Spec:
         """The agent's form of it."""

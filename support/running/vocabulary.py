@@ -28,6 +28,8 @@ from support.systems.hello_dd import words as hello_dd
 from support.systems.jewelry_shop import victims
 from support.systems.jewelry_shop import words as jewelry_shop
 from support.systems.jewelry_shop.sales import prices
+from support.systems.persys_cloud import victims as persys_cloud_victims
+from support.systems.persys_cloud import words as persys_cloud
 from support.systems.svetu import words as svetu
 
 Meaning = TypeVar("Meaning")
@@ -156,7 +158,7 @@ def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
 def _closed_lists() -> dict[str, dict[str, object]]:
     """For each kind of gap in a sentence the words of all systems; a word without a meaning stands for itself."""
     found: dict[str, dict[str, object]] = {}
-    for lists in (_of_all(), hello_dd.WORDS, jewelry_shop.WORDS, svetu.WORDS):
+    for lists in (_of_all(), hello_dd.WORDS, jewelry_shop.WORDS, persys_cloud.WORDS, svetu.WORDS):
         for kind, words in lists.items():
             told = words if isinstance(words, Mapping) else {word: word for word in words}
             found.setdefault(kind, {}).update(told)
@@ -184,7 +186,8 @@ def leaders() -> dict[str, lookups.LookUp]:
 def all_victims() -> list[Victim]:
     """Everything that a feature can let something happen to: what any system has, and what each has of its own."""
     called = {name for profile in shipped_and_chosen() if profile.fault_proxy for name in profile.fault_proxy.routes}
-    return [*general(parts()), *disturbed.victims(sorted(called)), *hello_dd_victims.OWN, *victims.OWN]
+    own = [*hello_dd_victims.OWN, *persys_cloud_victims.OWN, *victims.OWN]
+    return [*general(parts()), *disturbed.victims(sorted(called)), *own]
 
 
 def register() -> None:

@@ -8,6 +8,7 @@ from support.components.installation import Installation
 from support.components.web.any_system import AnySystem
 from support.systems.hello_dd.store import HelloDD
 from support.systems.jewelry_shop.shop import JewelryShop
+from support.systems.persys_cloud.cloud import PersysCloud
 from support.systems.svetu.market import Svetu
 from support.world import World
 
@@ -15,6 +16,7 @@ from support.world import World
 _OF_ITS_OWN: Mapping[str, Callable[[World], Installation]] = {
     "jewelry-shop": JewelryShop,
     "hello-dd": HelloDD,
+    "persys-cloud": PersysCloud,
     "svetu": Svetu,
 }
 

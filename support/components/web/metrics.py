@@ -37,6 +37,12 @@ def read_text(text: str) -> Reading:
     return found
 
 
+def read_series(text: str) -> Reading:
+    """Every figure of one page, gauges too."""
+    matches = filter(None, map(_LINE.match, text.splitlines()))
+    return {(match["name"], match["labels"] or ""): float(match["value"]) for match in matches}
+
+
 def figures_of(system: Installation, part: str, pod: Pod) -> Mapping[str, float]:
     """Every figure of an instance by its name, added up over its labels. Raises Unknown when it tells none."""
     found: Counter[str] = Counter()

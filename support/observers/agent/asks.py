@@ -1,4 +1,4 @@
-"""One question now: HTTP, gRPC, SQL, Redis, a TCP connection or a name, with a deadline and the time it took."""
+"""One question now: HTTP, gRPC, SQL, Redis, TCP, UDP or a name, with a deadline and the time it took."""
 
 from __future__ import annotations
 
@@ -6,12 +6,13 @@ import asyncio
 import base64
 import json
 import socket
+import time
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
 import psycopg
 
-from . import grpc
+from . import decoy, grpc
 from .resp import Redis, Refused
 from .runs import now
 from .sql import Account, Connection, Late
@@ -19,6 +20,8 @@ from .web import Reply, exchange
 
 Answer = dict[str, Any]
 _CONNECT_SHARE = 0.5  # of the time given to a SQL question may go into connecting
+_LATEST_S = 20.0  # seconds for which a question can be put off
+_LONGEST_DATAGRAM = 65535  # bytes
 
 
 async def ask(question: Mapping[str, Any]) -> Answer:
@@ -27,6 +30,8 @@ async def ask(question: Mapping[str, Any]) -> Answer:
     if kind is None:
         raise ValueError(f"cannot ask {question.get('kind')!r}; only {', '.join(_KINDS)}")
     within = float(question.get("within", 5.0))  # seconds
+    if "at" in question:  # a moment of the wall clock before which it is not asked
+        await asyncio.sleep(min(_LATEST_S, float(question["at"]) - time.time()))
     begin = now()
     answer = await kind(question, within)
     return {"error": "", **answer, "seconds": round(now() - begin, 6)}
@@ -34,12 +39,14 @@ async def ask(question: Mapping[str, Any]) -> Answer:
 
 async def _http(question: Mapping[str, Any], within: float) -> Answer:
     headers: dict[str, str] = dict(question.get("headers", {}))
-    body = None
+    body = str(question["text"]).encode() if "text" in question else None
     if question.get("json") is not None:
         body = json.dumps(question["json"]).encode()
         headers.setdefault("content-type", "application/json")
     method = str(question.get("method", "GET"))
-    reply = await exchange(str(question["url"]), method, headers, body, within, connect_within=within)
+    reply = await exchange(
+        str(question["url"]), method, headers, body, within, connect_within=within, tls=question.get("tls")
+    )
     return _told(reply, reply.body.decode(errors="replace"))
 
 
@@ -122,6 +129,23 @@ async def _tcp(question: Mapping[str, Any], within: float) -> Answer:
     return {"refused": False}
 
 
+async def _udp(question: Mapping[str, Any], within: float) -> Answer:
+    """One datagram and the one that answers it, both in base64."""
+    loop = asyncio.get_running_loop()
+    try:
+        async with asyncio.timeout(within):
+            family, kind, *_, place = (
+                await loop.getaddrinfo(question["host"], question["port"], type=socket.SOCK_DGRAM)
+            )[0]
+            with socket.socket(family, kind) as line:
+                line.setblocking(False)
+                line.connect(place)
+                line.send(base64.b64decode(question["message"]))
+                return {"message": base64.b64encode(await loop.sock_recv(line, _LONGEST_DATAGRAM)).decode()}
+    except (OSError, TimeoutError) as error:
+        return {"message": "", "error": str(error) or "time is over"}
+
+
 async def _dns(question: Mapping[str, Any], within: float) -> Answer:
     loop = asyncio.get_running_loop()
     try:
@@ -143,5 +167,8 @@ _KINDS: dict[str, Callable[[Mapping[str, Any], float], Awaitable[Answer]]] = {
     "sql": _sql,
     "redis": _redis,
     "tcp": _tcp,
+    "udp": _udp,
     "dns": _dns,
+    "listen": decoy.listen,
+    "heard": decoy.heard,
 }

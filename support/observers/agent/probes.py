@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Protocol
 
@@ -13,7 +14,7 @@ from .notes import Note, note
 from .resp import Redis, Refused, master_named_by
 from .result import Result
 from .sql import Account, Connection, Late
-from .web import Reply, exchange
+from .web import Line, Reply, exchange
 
 _HIGHEST_RATE = 200.0  # attempts per second of one probe; above, the observer would be the load
 _MOST_IN_FLIGHT = 1200  # rate x deadline of one probe: so many attempts may hang at once, each a few kilobytes
@@ -78,6 +79,7 @@ class HttpProbe(_Base):
         self._told: dict[str, str] = dict(spec.get("expect_headers", {}))
         self._words = str(spec.get("expect_words", ""))
         self._sending_s = float(spec.get("sending_s", 0.0))
+        self._tls, self._kept = spec.get("tls"), deque[Line]() if spec.get("kept") else None
         if self._body is not None:
             self._headers |= {"content-type": "application/json"}
 
@@ -85,7 +87,16 @@ class HttpProbe(_Base):
         url = self._urls[seq % len(self._urls)]
         asked = f"{self.name}-{seq:08d}"
         headers = self._headers | {"x-request-id": asked}
-        reply = await exchange(url, self._method, headers, self._body, self.within, sending_s=self._sending_s)
+        reply = await exchange(
+            url,
+            self._method,
+            headers,
+            self._body,
+            self.within,
+            sending_s=self._sending_s,
+            tls=self._tls,
+            kept=self._kept,
+        )
         instance = reply.headers.get("x-served-by", "")
         if reply.status not in self._statuses:
             return Result("fail", reply.error or _short(reply, asked), reply.status, instance=instance)
@@ -98,6 +109,10 @@ class HttpProbe(_Base):
             return Result("fail", f"another {', '.join(wrong)} than asked for", reply.status, instance=instance)
         return Result("ok", "", reply.status, instance=instance)
 
+    def close(self) -> None:
+        while self._kept:
+            self._kept.pop()[1].transport.abort()
+
 
 class WriteProbe(_Base):
     """Writes something new; the mark of the ledger travels with it, and its confirmation says what was confirmed."""
@@ -107,7 +122,7 @@ class WriteProbe(_Base):
         self._ledger, self._method = str(spec["ledger"]), str(spec["method"])
         self._urls: list[str] = list(spec["urls"])
         self._headers = {**spec["headers"], "content-type": "application/json"}
-        self._body = json.dumps(spec["body"])
+        self._body, self._tls = json.dumps(spec["body"]), spec.get("tls")
         self._turns: dict[str, list[str]] = {name: list(values) for name, values in spec["turns"].items()}
         self._wrote, self._told = dict(spec["wrote"]), dict(spec["told"])
         self._done, self._refused, self._open = list(spec["done"]), list(spec["refused"]), list(spec["open"])
@@ -132,7 +147,7 @@ class WriteProbe(_Base):
         body = _filled(self._body, {name: json.dumps(word)[1:-1] for name, word in words.items()})  # without quotes
         asked = "-".join(filter(None, (self._ledger, self.name, f"{seq:06d}")))[-64:]  # 64: what systems take over
         url, headers = _filled(self._urls[seq % len(self._urls)], words), self._headers | {"x-request-id": asked}
-        reply = await exchange(url, self._method, headers, body.encode(), self.within)
+        reply = await exchange(url, self._method, headers, body.encode(), self.within, tls=self._tls)
         return self._judge(reply, seq, asked)
 
     def _judge(self, reply: Reply, seq: int, asked: str) -> Result:

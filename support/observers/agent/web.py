@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import json
-import ssl
+from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
+from .tls import Tls, calling
+
 LONGEST_HEAD = 64 * 1024  # bytes of a head or a line; also asyncio's own limit for one line
 LONGEST_BODY = 32 * 1024 * 1024  # bytes; the agent's memory is bounded, and no answer of a shop comes near
+
+Line = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,10 +49,13 @@ async def exchange(
     connect_within: float = 2.0,
     *,
     sending_s: float = 0.0,
+    tls: Tls | None = None,
+    kept: deque[Line] | None = None,
 ) -> Reply:
     """One request and its answer, `within` seconds in all; never raises for what the network or the other side does.
 
     The last byte of the request follows the others after `sending_s` seconds, as on a slow line.
+    With `kept` it takes one of these connections, and leaves it there if the other side allows that.
     """
     loop = asyncio.get_running_loop()
     end = loop.time() + within
@@ -57,13 +64,15 @@ async def exchange(
     secure: dict[str, Any] = {}
     if parts.scheme == "https":  # an entrance chooses the certificate, and often the site, by this name
         named = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
-        secure = {"ssl": _no_questions(), "server_hostname": urlsplit(f"//{named}").hostname}
+        name = (tls or {}).get("name") or urlsplit(f"//{named}").hostname
+        secure = {"ssl": calling(tls or {}), "server_hostname": name}
     try:
         async with asyncio.timeout(min(connect_within, within)):
-            reader, writer = await asyncio.open_connection(host, port, limit=LONGEST_HEAD, **secure)
+            reader, writer = _idle(kept) or await asyncio.open_connection(host, port, limit=LONGEST_HEAD, **secure)
     except (OSError, TimeoutError) as error:
         return Reply(0, sent=False, error=f"not connected: {_said(error)}")
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    headers, keeps = headers if kept is None else {**headers, "connection": "keep-alive"}, False
     try:
         async with asyncio.timeout_at(end):
             request = _head(method, path, parts.netloc, headers, body) + (body or b"")
@@ -73,11 +82,26 @@ async def exchange(
                 request = request[-1:]
             writer.write(request)
             await writer.drain()
-            return await _reply(reader, method)
+            reply = await _reply(reader, method)
+            keeps = reply.headers.get("connection", "").lower() != "close"
+            return reply
     except (OSError, TimeoutError, EOFError, BadHttp, ValueError, asyncio.LimitOverrunError) as error:
         return Reply(0, error=f"no answer: {_said(error)}")
     finally:
-        writer.transport.abort()  # no lingering: the next attempt has a connection of its own
+        if keeps and kept is not None:
+            kept.append((reader, writer))
+        else:
+            writer.transport.abort()  # no lingering: the next attempt has a connection of its own
+
+
+def _idle(kept: deque[Line] | None) -> Line | None:
+    """The connection that has waited longest, unless the other side has closed it meanwhile."""
+    while kept:
+        reader, writer = kept.popleft()
+        if not (reader.at_eof() or writer.is_closing()):
+            return reader, writer
+        writer.transport.abort()
+    return None
 
 
 def _head(method: str, path: str, host: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
@@ -144,19 +168,6 @@ async def _chunks(reader: asyncio.StreamReader) -> bytes:
         whole += piece[:-2]
         if len(whole) > LONGEST_BODY:
             raise BadHttp("a body without end")
-
-
-_TLS: list[ssl.SSLContext] = []  # made once: loading the roots takes longer than a request
-
-
-def _no_questions() -> ssl.SSLContext:
-    """TLS that accepts any certificate: the observer measures whether sales go on, not whom the entrance trusts."""
-    if not _TLS:
-        context = ssl.create_default_context()
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-        _TLS.append(context)
-    return _TLS[0]
 
 
 def _said(error: BaseException) -> str:

@@ -5,13 +5,14 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 
 from support.cluster import ApiError, Cluster, Conflict, Forbidden, NotFound, WatchExpired
 from support.cluster.changes import Changes
+from support.cluster.clock import refined
 from support.cluster.errors import error_for
 from support.cluster.kinds import kind_of, kind_of_object
 from support.paths import project_dir
@@ -188,3 +189,9 @@ def test_nothing_that_a_cluster_has_written_is_dated_by_the_suites_clock(folder:
     asking = [file.name for file in files if re.search(r"datetime\.now\(|\btime\.time\(", file.read_text())]
     assert files
     assert asking == []
+
+
+@pytest.mark.parametrize(("ahead", "taken"), [(1.0, 0.0), (-1.0, 0.0), (60.0, 60.0), (-60.0, -60.0)])
+def test_the_suites_clock_counts_only_where_it_agrees_with_the_clusters(ahead: float, taken: float) -> None:
+    now = datetime.now(UTC)
+    assert refined(now + timedelta(seconds=ahead)) == pytest.approx(now.timestamp() + taken, abs=0.5)

@@ -29,6 +29,7 @@ from support.tests.controls import (
     table_svetu,
 )
 from support.tests.controls.control import Control, case
+from support.tests.persys_cloud import controls as persys_cloud
 
 CONTROLS: dict[str, Control] = {
     **table_baskets.CONTROLS,
@@ -42,6 +43,7 @@ CONTROLS: dict[str, Control] = {
     **table_leadership.CONTROLS,
     **table_lookups.CONTROLS,
     **table_platform.CONTROLS,
+    **persys_cloud.CONTROLS,
     **table_svetu.CONTROLS,
     "parked basket": case("basket", "durability.find_on_master", index=1),
     "copies of a sale": case("copies", "selling.copies_of"),

@@ -39,6 +39,7 @@ EXTRA = b'"x-more":{"nobody":"asked"},'  # what EXTRA_FIELDS puts first into eve
 FINISHING_S = 5  # seconds for requests that are still open at the end; with `drain_s` well below a pod's grace of 15
 
 Ready = Callable[[], Awaitable[str]]
+Port = tuple[ASGIApp, int] | tuple[ASGIApp, int, dict[str, Any]]
 
 
 class Service:
@@ -120,16 +121,16 @@ class Service:
                 **numbers.noted,
             )
 
-    def run(self, *ports: tuple[ASGIApp, int], rpc: "Server | None" = None, **options: Any) -> None:
+    def run(self, *ports: Port, rpc: "Server | None" = None, **options: Any) -> None:
         """Serve until SIGTERM: unready at once, go on for `drain_s`, finish what is open, return.
 
-        A gRPC service may run beside; `options` are those of uvicorn.
+        A gRPC service may run beside; `options` are those of uvicorn, and a port may have further ones of its own.
         """
         loop = uvicorn.Config(ports[0][0], log_config=None).get_loop_factory()  # uvloop, where it is installed
         with asyncio.Runner(loop_factory=loop) as runner:
             runner.run(self._run(ports, rpc, options))
 
-    async def _run(self, ports: tuple[tuple[ASGIApp, int], ...], rpc: "Server | None", options: Any) -> None:
+    async def _run(self, ports: tuple[Port, ...], rpc: "Server | None", options: Any) -> None:
         common: dict[str, Any] = {
             "log_config": None,
             "access_log": False,
@@ -137,7 +138,7 @@ class Service:
             "timeout_graceful_shutdown": FINISHING_S,
         }
         common |= {"host": "0.0.0.0", **options}  # noqa: S104, a pod is asked from outside
-        servers = [_Server(uvicorn.Config(app, port=port, **common)) for app, port in ports]
+        servers = [_Server(uvicorn.Config(app, port=port, **common | dict(*own))) for app, port, *own in ports]
 
         async def end() -> None:
             self.draining = True

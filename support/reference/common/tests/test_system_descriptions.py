@@ -119,7 +119,8 @@ def test_every_secret_that_a_pod_takes_is_made_at_delivery(system: System) -> No
     for workload in system.workloads():
         pod = workload["spec"]["template"]["spec"]
         for container in pod["containers"] + pod.get("initContainers", []):
-            references = [one["valueFrom"]["secretKeyRef"] for one in container.get("env", []) if "valueFrom" in one]
+            sources = [one.get("valueFrom", {}) for one in container.get("env", [])]
+            references = [one["secretKeyRef"] for one in sources if "secretKeyRef" in one]
             assert {(one["name"], one["key"]) for one in references} <= made
             whole = {one["secretRef"]["name"] for one in container.get("envFrom", []) if "secretRef" in one}
             assert whole <= {name for name, _ in made}

@@ -1,0 +1,61 @@
+Feature: Readiness of the cloud
+
+  The operator opens the platform to customers when all its parts say that they are ready.
+  A part that says so and cannot work gets orders and drops them, and one that does not say
+  what it lacks costs the operator an hour of searching.
+
+  Rule: Every part is there and really answers
+
+    @PC-101 @smoke @critical
+    Scenario: Every part of the cloud answers a real question
+      When the answers of all parts are looked up
+      Then every answer comes within 5 seconds
+      And they are exactly as agreed
+
+    @PC-101
+    Scenario: Every part of the cloud has run since it was installed
+      When the parts of the system are looked up
+      And the restarts of all parts are looked up
+      Then every part was running within 3 minutes after the installation
+      And no part has crashed since the installation
+
+  Rule: A part that cannot work says what is missing
+
+    @PC-101 @disruptive
+    Scenario: A scheduler that starts without the database is not ready
+      When every instance of the database is stopped for 50 seconds
+      And one scheduler is replaced
+      Then only the new scheduler is not ready, and it names what is missing
+      And every part is ready again within 15 seconds after the failure has ended
+
+    @PC-101 @disruptive
+    Scenario: An agent without its engine is not ready
+      Given a web server is running
+      When the engine of this server freezes for 40 seconds
+      Then only its agent is not ready, and it names what is missing
+      And every part is ready again within 15 seconds after the failure has ended
+
+  Rule: The platform knows its servers as they are
+
+    @PC-105 @smoke
+    Scenario: Each server is listed with its real size and labels
+      When the servers are looked up
+      Then they are exactly as agreed
+
+    @PC-105 @needs.own.signed_messages
+    Scenario: A server that does not say what it is cannot register
+      When a server registers once for each of these mistakes:
+        | mistake       |
+        | no address    |
+        | no size       |
+        | no processors |
+      Then it is refused because it contains a mistake
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+    @PC-105 @needs.own.signed_messages
+    Scenario: A heartbeat does not make a server known
+      When somebody sends the heartbeat of a server that has never registered
+      Then it is refused because there is no such server
+      And nothing stored has changed
+      And the correct request beside it is accepted

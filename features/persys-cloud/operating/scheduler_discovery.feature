@@ -1,0 +1,91 @@
+Feature: Finding the schedulers
+
+  Schedulers come and go, and nobody tells the gateway: it asks service discovery.
+  If that names one that is gone, or fails itself, customers must not notice;
+  and however many schedulers there are, only one may repair, or they undo each other's work.
+
+  Rule: Service discovery names the schedulers that work
+
+    @PC-302 @PC-303 @smoke
+    Scenario: The gateways use exactly the schedulers that are announced
+      When a customer orders a web server
+      Then service discovery names exactly the schedulers that work within 7 seconds
+      And every gateway uses the announced schedulers within 7 seconds
+
+    @PC-302 @disruptive @needs.own.several_schedulers
+    Scenario Outline: The list is right again soon after <something happens>
+      When <something happens>
+      Then service discovery names exactly the schedulers that work within <limit>
+
+      Examples: Changes
+        | something happens                                     | limit     |
+        | the leading scheduler is shut down                    | 3 seconds |
+        | the leading scheduler freezes for 10 seconds          | 8 seconds |
+        | the entry of a scheduler is deleted from the database | 8 seconds |
+
+  Rule: Customers can order while schedulers come and go
+
+    @PC-304 @critical @disruptive @needs.own.several_schedulers
+    Scenario: No order fails when a scheduler crashes
+      Given customers are ordering workloads
+      When the leading scheduler crashes
+      Then every order that was accepted so far runs within 20 seconds after the failure has ended
+      And the scheduler is complete again within 60 seconds
+      And customers are served again within 5 seconds
+      And no customer was turned away
+      And no order is lost, doubled, or carried out although it was refused
+
+    @PC-304 @PC-303 @disruptive @needs.own.several_schedulers
+    Scenario: Customers go on ordering while all schedulers are replaced
+      Given customers are ordering workloads
+      When every scheduler is replaced, one after the other
+      Then every gateway uses the announced schedulers within 7 seconds
+      And customers are served again within 5 seconds
+      And no customer was turned away
+      And no order is lost, doubled, or carried out although it was refused
+
+  Rule: Only one scheduler repairs at a time
+
+    @PC-305 @needs.own.several_schedulers
+    Scenario: All schedulers and the database agree who leads
+      Given a web server is running
+      Then exactly one scheduler leads at each of 100 looks
+
+    @PC-305 @critical @disruptive @needs.own.several_schedulers
+    Scenario: A leader that wakes up again does not repair what its successor has repaired
+      Given a web server is running
+      When the leading scheduler freezes for 10 seconds
+      And it is stopped on its server
+      Then another scheduler leads within 6 seconds
+      And every workload runs exactly once within 13 seconds
+      And it is not repaired a second time after the failure has ended
+
+  Rule: Without service discovery the gateway uses the configured address
+
+    @PC-306 @critical @disruptive
+    Scenario: Customers go on ordering at new schedulers while the DNS server is away
+      Given customers are ordering workloads
+      When every instance of the DNS server is stopped for 45 seconds
+      And every scheduler is replaced, one after the other
+      Then every gateway uses the configured address within 7 seconds
+      And every gateway uses the announced schedulers within 7 seconds after the DNS server is back
+      And customers are served again within 5 seconds
+      And no order is lost, doubled, or carried out although it was refused
+
+    @PC-306 @disruptive
+    Scenario: Customers go on ordering while the DNS server answers and knows nothing
+      Given customers are ordering workloads
+      When the DNS server knows no name for 25 seconds
+      Then every gateway uses the configured address within 25 seconds
+      And every gateway uses the announced schedulers within 7 seconds after the DNS server is back
+      And customers are served again within 5 seconds
+      And no order is lost, doubled, or carried out although it was refused
+
+    @PC-306 @disruptive
+    Scenario: A gateway that knows no scheduler at all says so and stays up
+      Given customers are ordering workloads
+      When the gateway loses its configured address
+      And every instance of the DNS server is stopped for 20 seconds
+      Then orders were refused with the reason meanwhile
+      And every order had an answer within 5 seconds
+      And no instance of the gateway has restarted

@@ -1,0 +1,146 @@
+Feature: Trusted connections
+
+  Whoever can give the platform an order can run any program on its servers. So every part
+  demands proof of who is calling, and of whom it calls: a certificate at gateway and
+  scheduler, a signature between scheduler and agent.
+
+  Rule: Only a certificate of the platform opens the gateway
+
+    @PC-201 @PC-111 @PC-213 @critical
+    Scenario Outline: The gateway does not answer somebody with <credentials>
+      When somebody orders at the gateway with <credentials>
+      Then it is refused because the certificate is not valid
+      And each refusal is counted and logged with its reason within 2 seconds
+      And every answer comes within 2 seconds
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+      @smoke
+      Examples: Nothing to show
+        | credentials    |
+        | no certificate |
+
+      Examples: Something else to show
+        | credentials                        |
+        | a self-signed certificate          |
+        | a certificate of another authority |
+        | an expired certificate             |
+        | a certificate for servers only     |
+        | no encryption                      |
+
+  Rule: A false gateway or scheduler is recognised
+
+    @PC-202 @smoke
+    Scenario: Gateways and schedulers can prove their own names, and no other
+      When the certificates of gateways and schedulers are looked up
+      Then they are exactly as agreed
+
+    @PC-202 @critical @disruptive
+    Scenario Outline: No order reaches a false scheduler with <certificate>
+      When a false scheduler with <certificate> is announced
+      And a customer sends one order ten times, one after the other
+      Then the false scheduler has received nothing
+      And every answer comes within 5 seconds
+      And every workload runs exactly once within 10 seconds
+
+      Examples: Certificates
+        | certificate                        |
+        | a certificate of another authority |
+        | a certificate for another name     |
+
+  Rule: Customers cannot go past the gateway
+
+    @PC-203 @PC-213 @needs.own.caller_check
+    Scenario Outline: A scheduler takes no order of somebody with <credentials>
+      When somebody orders directly at a scheduler with <credentials>
+      Then it is refused because <reason>
+      And each refusal is counted and logged with its reason within 2 seconds
+      And every answer comes within 2 seconds
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+      Examples: Callers
+        | credentials                        | reason                       |
+        | no certificate                     | the certificate is not valid |
+        | a certificate of another authority | the certificate is not valid |
+        | an expired certificate             | the certificate is not valid |
+        | the certificate of a customer      | only the gateway may call    |
+
+    @PC-203 @needs.own.caller_check
+    Scenario: The port for agents takes no orders
+      When somebody orders at the open port of a scheduler with no encryption
+      Then it is refused because no workloads are taken there
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+    @PC-203 @needs.own.caller_check
+    Scenario: A customer cannot order as somebody else
+      When a customer orders under the name of somebody else
+      Then the scheduler logs the order under the customer's real name
+
+  Rule: Schedulers and agents believe only what is signed
+
+    @PC-205 @PC-213 @critical @needs.own.signed_messages
+    Scenario Outline: Nobody can forge a <message> to <addressee>
+      When somebody sends one <message> to <addressee> for each of these mistakes:
+        | mistake                             |
+        | no signature                        |
+        | a wrong key                         |
+        | the signature of another content    |
+        | the signature of another page       |
+        | the signature of another method     |
+        | the signature for another addressee |
+      Then it is refused because the signature is not valid
+      And each refusal is counted and logged with its reason within 2 seconds
+      And every answer comes within 1 second
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+      Examples: Messages
+        | message      | addressee   |
+        | command      | an agent    |
+        | registration | a scheduler |
+        | heartbeat    | a scheduler |
+
+    @PC-205 @needs.own.signed_messages
+    Scenario Outline: A server cannot send the <message> of another one
+      When somebody sends one <message> to a scheduler for each of these mistakes:
+        | mistake                    |
+        | the name of another server |
+      Then it is refused because a server speaks only for itself
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+      Examples: Messages
+        | message      |
+        | registration |
+        | heartbeat    |
+
+    @PC-205 @needs.own.signed_messages
+    Scenario: The scheduler signs every command that it sends
+      When a customer orders a workload for a server that belongs to the test
+      Then every command that this server gets has a valid signature
+
+  Rule: A signed command works once, and only for a moment
+
+    @PC-206 @needs.own.signed_messages
+    Scenario Outline: An agent does not obey <command>
+      When somebody sends <command>
+      Then it is refused because the command is not fresh
+      And nothing stored has changed
+      And the correct request beside it is accepted
+
+      Examples: Commands
+        | command                                              |
+        | a command that was obeyed before                     |
+        | a command that was signed more than 10 seconds ago   |
+        | a command that was signed more than 10 seconds ahead |
+
+    @PC-206 @disruptive @needs.own.signed_messages
+    Scenario: An agent that has restarted does not obey what it may have forgotten
+      Given a web server is running
+      When the agent of this server crashes
+      And somebody sends a command that was signed before the restart
+      Then it is refused because the command is not fresh
+      And nothing stored has changed
+      And the correct request beside it is accepted

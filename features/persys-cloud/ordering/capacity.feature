@@ -1,0 +1,55 @@
+Feature: Room on the servers
+
+  A workload that lands on a server without the disk, the port or the memory that it needs
+  fails later, and takes its neighbours with it. So the platform gives away only what it has,
+  says what is missing, and uses every server that it gets.
+
+  Rule: A workload runs only on a server that offers what it needs
+
+    @PC-651 @needs.own.several_servers
+    Scenario Outline: A workload for <need> is placed there
+      When a customer orders a workload for <need>
+      Then every answer comes within 2 seconds
+      And it is placed on the only server that fits
+      And every workload runs exactly once within 10 seconds
+
+      Examples: Needs
+        | need                                   |
+        | a label that only one server has       |
+        | a port that is free on only one server |
+
+    @PC-651 @smoke
+    Scenario: What no server offers is refused with the reason for each
+      When a customer orders a workload for a label that no server has
+      Then it is refused because no server offers what it needs
+      And the refusal says for each server what is missing
+      And every answer comes within 2 seconds
+      And nothing stored has changed
+
+  Rule: No server takes more than it has room for
+
+    @PC-652 @critical @serial @needs.own.reserved_capacity
+    Scenario: Of many large orders at once only those are accepted that fit
+      When a customer sends 20 large orders at once to all schedulers, and each server has room for four
+      Then no server was overbooked at any moment
+      And each server has got exactly as many as it has room for
+      And it is refused because no server offers what it needs
+      And the refusal says for each server what is missing
+      When a customer orders a web server
+      Then every workload runs exactly once within 30 seconds
+
+  Rule: Every server gets its share of the workloads
+
+    @PC-654 @serial @needs.own.several_servers
+    Scenario: Equal workloads are spread over all servers
+      When customers order 30 web servers one after the other
+      Then every workload runs exactly once within 60 seconds
+      And no server has more than 4 workloads more than another
+
+    @PC-654 @PC-105 @disruptive @needs.own.several_servers
+    Scenario: A server that joins while customers order gets new workloads
+      Given customers are ordering workloads
+      When a new server joins
+      Then it is registered with its size and labels within 10 seconds after its start
+      And a workload runs on it within 15 seconds after its start
+      And no order is lost, doubled, or carried out although it was refused

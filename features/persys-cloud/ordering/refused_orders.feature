@@ -1,0 +1,40 @@
+Feature: Refused orders
+
+  Orders are written by hand and by scripts, and some by people who mean harm. A faulty one
+  must cost its sender one clear answer, and everybody else nothing: all customers share
+  the same schedulers and servers.
+
+  Rule: A faulty order changes nothing and disturbs nobody
+
+    @PC-601 @PC-702 @smoke @critical
+    Scenario: Each mistake in an order is refused with the field that has it
+      When a customer sends one order for each of these mistakes:
+        | mistake                          |
+        | no name                          |
+        | no image                         |
+        | an unknown kind                  |
+        | an unknown field                 |
+        | a port of the server's own       |
+        | a text that breaks off           |
+        | an impossible size               |
+        | a folder of the server as volume |
+        | services with all rights         |
+        | a text that is too long          |
+      Then the correct request beside it is accepted
+      And nothing stored has changed
+      And it is refused because it contains a mistake
+      And the message is clear and has no technical details
+      And each refusal names the field with the mistake
+      And every answer comes within 1 second
+
+    @PC-601 @serial
+    Scenario: A stream of faulty orders does not slow down good ones
+      When one customer sends faulty orders for 30 seconds while another one sends good ones
+      Then the good orders are all accepted, as quickly as before
+
+  Rule: Text in an order is never a command to the platform
+
+    @PC-602 @critical @serial @needs.own.server_files @needs.own.github_standin
+    Scenario: Commands that are hidden in an order are not executed on a server
+      When a customer hides commands in every text of an order
+      Then none of these commands was run on the platform's own servers

@@ -1,0 +1,42 @@
+Feature: Status and output of workloads
+
+  Customers cannot look at the servers: status and output are all that they have.
+  A status that says "running" too early, or "failed" while work is going on,
+  sends them looking for a mistake that is not theirs.
+
+  Rule: The status is what has really happened on the server
+
+    @PC-114 @PC-404 @needs.own.output
+    Scenario Outline: Status and output tell the end of <job>
+      When a customer orders <job>
+      And another customer orders <other job>
+      Then it is shown as <status> within 15 seconds
+      And customers can read what their jobs have printed within 5 seconds
+      And every status has followed the server within 4 seconds, and none went before it
+
+      @smoke
+      Examples: A good end
+        | job                  | status    | other job                     |
+        | a job that ends well | completed | a job that ends with an error |
+
+      Examples: Other ends
+        | job                           | status    | other job            |
+        | a job that ends with an error | failed    | a job that ends well |
+        | a job that prints 5 MB        | completed | a job that ends well |
+
+    @PC-114
+    Scenario: The status shows what somebody has done on the server
+      Given a web server is running
+      When it is killed on its server
+      Then every workload runs exactly once within 13 seconds
+      And every status has followed the server within 4 seconds, and none went before it
+
+  Rule: Nobody has to wait for a workload that takes long
+
+    @PC-401 @critical @serial
+    Scenario: Slow workloads are accepted at once, and their progress is shown
+      When customers order 20 web servers, jobs of a minute and repositories that take half a minute at the same moment
+      Then every answer comes within 2 seconds
+      And every workload runs exactly once within 60 seconds
+      And the jobs are shown as completed within 90 seconds
+      And every status has followed the server within 4 seconds, and none went before it

@@ -1,0 +1,85 @@
+Feature: Outages and updates of the cloud
+
+  Servers fall silent, networks fail, the database is lost, and new versions come every week.
+  Whatever happens, a customer who was told "accepted" gets the workload exactly once,
+  and one who was told "no" does not find it on the bill.
+
+  Rule: The workloads of a lost server move, and none runs twice afterwards
+
+    @PC-509 @critical @disruptive @needs.own.several_servers
+    Scenario: Workloads move away from a silent server and leave nothing there
+      Given workloads are running on every server
+      When this server is cut off from the schedulers for 60 seconds
+      Then this server is shown as inactive within 10 seconds
+      And its workloads run on other servers within 26 seconds
+      And every workload runs exactly once within 15 seconds after the failure has ended
+
+    @PC-509 @PC-654 @PC-401 @disruptive @needs.own.several_servers
+    Scenario: A silent server gets no new workloads
+      Given workloads are running on every server
+      When this server is cut off from the schedulers for 60 seconds
+      Then this server is shown as inactive within 10 seconds
+      When customers order 4 web servers one after the other
+      And a customer orders a workload for this server
+      Then they are shown as running within 10 seconds
+      And it is refused because no server offers what it needs
+      And the refusal says for each server what is missing
+
+    @PC-509 @disruptive @needs.own.several_servers
+    Scenario: A short silence of a server moves nothing
+      Given workloads are running on every server
+      When this server is cut off from the schedulers for 3 seconds
+      Then for 12 seconds the other workloads are left alone
+
+  Rule: In a network failure every customer has an answer in time
+
+    @PC-621 @critical @disruptive
+    Scenario Outline: No order is lost or doubled while <something fails>
+      Given a web server is running
+      And customers are ordering workloads
+      When <something fails> for <time>
+      Then every order that was accepted so far runs within 20 seconds after the failure has ended
+      And every order had an answer within 5 seconds
+      And customers are served again within 10 seconds after the failure has ended
+      And no order is lost, doubled, or carried out although it was refused
+
+      Examples: Failures
+        | something fails               | time       |
+        | the leading scheduler freezes | 10 seconds |
+        | the way to this server is cut | 20 seconds |
+
+  Rule: Workloads and accepted orders outlive the database
+
+    @PC-623 @PC-509 @critical @disruptive
+    Scenario: Workloads go on while the database is away, and no order is lost
+      Given workloads are running on every server
+      And customers are ordering workloads
+      When every instance of the database is stopped for 20 seconds
+      Then for 10 seconds the other workloads are left alone
+      And every order that was accepted so far runs within 35 seconds after the failure has ended
+      And customers are served again within 15 seconds after the failure has ended
+      And orders were refused with the reason meanwhile
+      And every order had an answer within 5 seconds
+      When every scheduler is replaced, one after the other
+      Then no order is lost, doubled, or carried out although it was refused
+
+    @PC-623 @PC-509 @disruptive
+    Scenario: No accepted order is lost when the database is killed
+      Given workloads are running on every server
+      And customers are ordering workloads
+      When an instance of the database is killed without warning
+      Then customers are served again within 15 seconds
+      And every order had an answer within 5 seconds
+      And no order is lost, doubled, or carried out although it was refused
+      And for 8 seconds the other workloads are left alone
+
+  Rule: Customers do not notice a new version
+
+    @PC-710 @disruptive
+    Scenario: New versions of gateway and scheduler are released without one failed request
+      Given customers are using the cloud on new, kept and slow connections
+      When a new version of the gateway is released
+      Then the release is complete within 2 minutes
+      When a new version of the scheduler is released
+      Then the release is complete within 2 minutes
+      And no customer was turned away

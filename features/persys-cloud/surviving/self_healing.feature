@@ -1,0 +1,98 @@
+Feature: Self-healing workloads
+
+  Programs end, and people remove the wrong one on a server. Customers pay for a workload
+  that runs, so the platform brings it back by itself within seconds. It must be as careful
+  as it is quick: a repair of what is not broken is an outage of its own.
+
+  Rule: A lost workload comes back as it was
+
+    @PC-501 @PC-112 @critical
+    Scenario Outline: A workload that was <lost> on its server runs again
+      Given a web server with settings of every kind is running
+      When it is <lost> on its server
+      Then every workload runs exactly once within 13 seconds
+      And its port has answered again within 13 seconds
+      And the platform has repaired it exactly once
+      And it has exactly the settings that were ordered
+
+      @smoke
+      Examples: The usual loss
+        | lost    |
+        | stopped |
+
+      Examples: Other losses
+        | lost    |
+        | killed  |
+        | deleted |
+
+    @PC-501 @PC-112
+    Scenario: The files of a workload outlive its repair
+      Given a web server with settings of every kind is running
+      And it has written something into its volume
+      When it is deleted on its server
+      Then every workload runs exactly once within 13 seconds
+      And its volume still holds what it has written
+
+    @PC-506 @serial @needs.own.repair_statistics
+    Scenario: The statistics count each repair, and nothing else
+      Given workloads are running on every server
+      When one workload is stopped, one killed and one deleted on its server
+      Then every workload runs exactly once within 13 seconds
+      And the repair statistics have risen by exactly these repairs
+
+    @PC-508 @critical @disruptive
+    Scenario Outline: All workloads of a busy server run after <something happens>
+      Given workloads are running on every server
+      And this server has three more that run, and eleven on their way from a slow repository
+      When <something happens>
+      Then every workload runs exactly once within 60 seconds
+      And for 2 seconds the other workloads are left alone
+
+      Examples: Restarts
+        | something happens                 |
+        | the agent of this server crashes  |
+        | the engine of this server crashes |
+        | this server is replaced           |
+
+  Rule: What needs no repair is left alone
+
+    @PC-503 @needs.own.stop_and_start
+    Scenario: Only the lost workload is repaired
+      Given a web server is running
+      And this server also has a healthy, a stopped and a finished workload, and a program of somebody else
+      When it is killed on its server
+      Then for 10 seconds the other workloads are left alone
+      And every workload runs exactly once within 13 seconds
+
+    @PC-503 @disruptive @needs.own.stop_and_start
+    Scenario: Neither a removal nor a new agent touches the neighbours
+      Given a web server is running
+      And this server also has a healthy, a stopped and a finished workload, and a program of somebody else
+      When the customer removes it
+      Then nothing of it is left within 15 seconds
+      When the agent of this server crashes
+      Then for 10 seconds the other workloads are left alone
+
+  Rule: What cannot run is given up, with the reason
+
+    @PC-505
+    Scenario Outline: The platform gives up on <something>
+      When a customer orders <something>
+      And another customer orders a web server
+      Then every workload runs exactly once within 10 seconds
+      And it is shown as failed within 60 seconds
+      And it was tried <attempts> times, with growing pauses
+
+      Examples: What cannot be fetched
+        | something                    | attempts |
+        | an image that does not exist | 3        |
+        | a branch that does not exist | 6        |
+
+    @PC-505 @needs.own.stop_and_start
+    Scenario: A program that always ends is tried again only when its customer asks
+      When a customer orders a program that ends at once
+      Then it is shown as failed within 60 seconds
+      And it was tried 6 times, with growing pauses
+      And for 20 seconds it is not tried again
+      When the customer starts it
+      Then it is tried again within 15 seconds

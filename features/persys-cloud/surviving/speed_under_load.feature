@@ -1,0 +1,39 @@
+Feature: Speed of the cloud under load
+
+  On a busy day customers order all the time, and the platform runs for months without a restart.
+  It must keep up, answer before people give up, and give back what it has needed:
+  a platform that grows with every workload fails on a day when nothing special happens.
+
+  Rule: The platform keeps up with its orders
+
+    @PC-702 @critical @serial
+    Scenario: Almost all orders of a busy time are carried out
+      Given the figures of all parts have been read
+      When customers order 20 workloads of all kinds at once, then 30 a minute for 3 minutes
+      Then more than 95 % of each kind run within 60 seconds
+      And more than 10 workloads a minute were started
+      And the figures show exactly these requests, workloads and repairs
+
+    @PC-702 @smoke
+    Scenario: Slow repositories do not hold up a web server
+      When customers order 8 slow repositories at the same moment
+      And a customer orders a web server
+      Then it is shown as running within 10 seconds
+
+  Rule: Every page of the gateway answers quickly
+
+    @PC-703 @critical @serial
+    Scenario: No request takes five seconds, and hardly any takes one
+      When customers make 1000 requests to all pages of the gateway
+      Then 100 % of the requests to each page were answered within 5 seconds
+      And 95 % of the requests to each page were answered within 1 second
+
+  Rule: What was needed for a workload is free again afterwards
+
+    @PC-707 @serial @needs.own.output
+    Scenario: The platform is as small and as quick after 200 workloads as before
+      When 200 workloads are ordered, print something and are removed
+      And the restarts of all parts are looked up
+      Then memory, files, threads, disks and records are back at their level within 60 seconds
+      And the last orders took at most 20 % longer than the first
+      And no part has crashed since the installation

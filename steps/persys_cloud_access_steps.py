@@ -1,0 +1,72 @@
+"""The cloud: who is let in, who is believed, and who is refused."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from support.components.refusals import Attempt
+from support.running.grammar import then, when
+from support.running.vocabulary import Duration
+from support.systems.persys_cloud.access import certificates, decoys, github, signatures, turned_down
+from support.systems.persys_cloud.cloud import cloud_of
+from support.world import BehaveContext, World
+
+
+@when("somebody sends {message:Message}")
+def somebody_sends(context: BehaveContext, message: Callable[[World], Attempt]) -> None:
+    """Signed with the shared key, and beside it one that is just right."""
+    context.world.things.put(message(context.world))
+
+
+@when("a person signs in with GitHub")
+def person_signs_in(context: BehaveContext) -> None:
+    """From the gateway's link to the platform's token."""
+    context.world.things.put(github.sign_in(cloud_of(context.world)))
+
+
+@then("the correct request beside it is accepted")
+def correct_request_is_accepted(context: BehaveContext) -> None:
+    """So the refusal was for the mistake alone; a command is carried out once."""
+    turned_down.demand_correct_accepted(context.world)
+
+
+@then("each refusal is counted and logged with its reason within {limit:Duration}")
+def refusals_are_noted(context: BehaveContext, limit: Duration) -> None:
+    """By the part that has refused it."""
+    turned_down.demand_noted(context.world, limit)
+
+
+@then("the scheduler logs the order under the customer's real name")
+def real_name_is_logged(context: BehaveContext) -> None:
+    """That of the certificate."""
+    certificates.demand_real_name(context.world)
+
+
+@then("the false scheduler has received nothing")
+def false_scheduler_has_nothing(context: BehaveContext) -> None:
+    """Every gateway has called it, and none has sent a byte of a request."""
+    decoys.demand_nothing_received(context.world)
+
+
+@then("every command that this server gets has a valid signature")
+def commands_are_signed(context: BehaveContext) -> None:
+    """By the suite's own calculation, and the order is among them."""
+    signatures.demand_valid(context.world)
+
+
+@then("the person sees exactly the repositories that GitHub has")
+def repositories_are_listed(context: BehaveContext) -> None:
+    """With the platform's token."""
+    github.demand_repositories(context.world)
+
+
+@then("GitHub was asked once for each step")
+def github_was_asked_once(context: BehaveContext) -> None:
+    """One permission, one exchange, one look at the user."""
+    github.demand_asked_once(context.world)
+
+
+@then("no answer holds a secret of the platform or of GitHub")
+def answers_hold_no_secret(context: BehaveContext) -> None:
+    """In any spelling, in any answer of the scenario, and on the status pages."""
+    github.demand_no_secret(context.world)

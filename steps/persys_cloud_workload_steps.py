@@ -1,0 +1,213 @@
+"""The cloud: what customers order, what becomes of it, and how it is repaired."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from support.running.grammar import given, then, when
+from support.running.vocabulary import Duration
+from support.systems.persys_cloud import checks
+from support.systems.persys_cloud.cloud import cloud_of
+from support.systems.persys_cloud.workloads import (
+    bystanders,
+    details,
+    faulty,
+    hidden_commands,
+    mishaps,
+    ordering,
+    printed,
+    retries,
+    sights,
+    stories,
+)
+from support.systems.persys_cloud.workloads.kinds import Kind
+from support.world import BehaveContext, World
+
+
+@given("{kind:Ordered} is running")
+def workload_is_running(context: BehaveContext, kind: Kind) -> None:
+    """A customer has ordered it. The next sentences call it "it", and the server that runs it "this server"."""
+    ordering.have(context.world, [kind(cloud_of(context.world))])
+
+
+@given("it has written something into its volume")
+def volume_is_written(context: BehaveContext) -> None:
+    """The web server has a file there."""
+    details.write_into_volume(context.world)
+
+
+@given("this server also has a healthy, a stopped and a finished workload, and a program of somebody else")
+def server_has_bystanders(context: BehaveContext) -> None:
+    """The program of somebody else has a name that begins like that of the first workload."""
+    bystanders.gather(context.world)
+
+
+@when("a customer orders {kind:Ordered}")
+def customer_orders(context: BehaveContext, kind: Kind) -> None:
+    """At the gateway, with a customer's certificate. The next sentences call it "it"."""
+    ordering.place(context.world, [kind(cloud_of(context.world))])
+
+
+@when("another customer orders {kind:Ordered}")
+def another_customer_orders(context: BehaveContext, kind: Kind) -> None:
+    """The same, but "it" stays what it was."""
+    ordering.place(context.world, [kind(cloud_of(context.world))], meant=False)
+
+
+@when("customers order {number:Count} {kinds:Several} {at_once:Timing}")
+def customers_order(context: BehaveContext, number: int, kinds: Sequence[Kind], at_once: int) -> None:
+    """Each kind in turn."""
+    ordering.order_several(context.world, number, kinds, at_once)
+
+
+@when("a customer {errand:Errand}")
+def customer_does(context: BehaveContext, errand: Callable[[World], object]) -> None:
+    """The next sentences speak of what came of it."""
+    context.world.things.put(errand(context.world))
+
+
+@when("the customer {goal:Wish} it")
+def customer_wishes(context: BehaveContext, goal: str) -> None:
+    """At the gateway."""
+    ordering.wish(context.world, cloud_of(context.world).it, goal)
+
+
+@when("it is {what:Mishap} on its server")
+def mishap_happens(context: BehaveContext, what: str) -> None:
+    """At the container engine, past the platform; its port is asked all the time from then on."""
+    mishaps.happen(context.world, what)
+
+
+@when("one workload is stopped, one killed and one deleted on its server")
+def every_mishap_happens(context: BehaveContext) -> None:
+    """At the container engines; the repair statistics are read before."""
+    mishaps.happen_in_every_way(context.world)
+
+
+@when("one customer sends faulty orders for {span:Duration} while another one sends good ones")
+def faulty_orders_are_sent(context: BehaveContext, span: Duration) -> None:
+    """Twenty faulty ones a second beside five good ones, which were timed without them before."""
+    context.world.things.put(faulty.flood(context.world, span))
+
+
+@then("every workload runs exactly once within {limit:Duration}")
+def every_workload_runs(context: BehaveContext, limit: Duration) -> None:
+    """One container for each service, on the server of its record and on no other, shown as running and answering."""
+    sights.demand_running(context.world, limit)
+
+
+@then("every workload runs exactly once within {limit:Duration} after the failure has ended")
+def every_workload_runs_again(context: BehaveContext, limit: Duration) -> None:
+    """The same, and the time counts from then."""
+    checks.count_from_the_end(context.world)
+    sights.demand_running(context.world, limit)
+
+
+@then("it is shown as {status:Status} within {limit:Duration}")
+@then("they are shown as {status:Status} within {limit:Duration}")
+@then("the jobs are shown as {status:Status} within {limit:Duration}")
+def status_is_shown(context: BehaveContext, status: str, limit: Duration) -> None:
+    """Answer, record and engine agree; the reason of a failure names the exit code, the image or the branch."""
+    sights.demand_status(context.world, status, limit)
+
+
+@then("every status has followed the server within {limit:Duration}, and none went before it")
+def status_has_been_true(context: BehaveContext, limit: Duration) -> None:
+    """Every change of each record, from the order on, beside what the engine has done."""
+    stories.demand_true(context.world, limit)
+
+
+@then("nothing of it is left within {limit:Duration}")
+def nothing_is_left_of_it(context: BehaveContext, limit: Duration) -> None:
+    """No record, no container, no volume."""
+    sights.demand_gone(context.world, limit)
+
+
+@then("it has exactly the settings that were ordered")
+def settings_are_as_ordered(context: BehaveContext) -> None:
+    """In the record, at the engine, and as it tells them itself; and no variable, port, volume or right beside."""
+    details.demand_as_ordered(context.world)
+
+
+@then("its volume still holds what it has written")
+def volume_is_kept(context: BehaveContext) -> None:
+    """The new container finds the file of the old one."""
+    details.demand_volume_kept(context.world)
+
+
+@then("it was started exactly once")
+def started_once(context: BehaveContext) -> None:
+    """All answers name the same workload and server, and the engine has started one container, once."""
+    ordering.demand_started_once(context.world)
+
+
+@then("customers can read what their jobs have printed within {limit:Duration}")
+def output_can_be_read(context: BehaveContext, limit: Duration) -> None:
+    """Each its own lines in their order; too much is cut and says so, and the record stays small."""
+    printed.demand_readable(context.world, limit)
+
+
+@then("its port has answered again within {limit:Duration}")
+def port_answers_again(context: BehaveContext, limit: Duration) -> None:
+    """From the loss to the first answer after which none failed."""
+    mishaps.demand_port_back(context.world, limit)
+
+
+@then("the platform has repaired it exactly once")
+def repaired_once(context: BehaveContext) -> None:
+    """Record, log and engine tell of one repair, and the engine's own restart function is off."""
+    mishaps.demand_repaired_once(context.world)
+
+
+@then("it is not repaired a second time after the failure has ended")
+def not_repaired_twice(context: BehaveContext) -> None:
+    """Whoever wakes up does not act on what he knew."""
+    mishaps.demand_no_second_repair(context.world)
+
+
+@then("the repair statistics have risen by exactly these repairs")
+def repairs_are_counted(context: BehaveContext) -> None:
+    """Each kind by its number, errors by none, and the stated durations agree with those of the engine."""
+    mishaps.demand_counted(context.world)
+
+
+@then("for {span:Duration} the other workloads are left alone")
+def others_are_left_alone(context: BehaveContext, span: Duration) -> None:
+    """Each stays in its container, answers if it runs, and was never repaired; nor is a foreign container touched."""
+    bystanders.demand_left_alone(context.world, span)
+
+
+@then("it was tried {attempts:Count} times, with growing pauses")
+def tried_so_often(context: BehaveContext, attempts: int) -> None:
+    """Counted at the engine, or in the log of the agent where there was nothing to start."""
+    retries.demand_tried(context.world, attempts)
+
+
+@then("for {span:Duration} it is not tried again")
+def not_tried_again(context: BehaveContext, span: Duration) -> None:
+    """The platform has given up."""
+    retries.demand_left_alone(context.world, span)
+
+
+@then("it is tried again within {limit:Duration}")
+def tried_again(context: BehaveContext, limit: Duration) -> None:
+    """Because its customer has asked for it."""
+    retries.demand_tried_again(context.world, limit)
+
+
+@then("each refusal names the field with the mistake")
+def refusals_name_the_field(context: BehaveContext) -> None:
+    """And shows no path, address or program text."""
+    faulty.demand_fields_named(context.world)
+
+
+@then("the good orders are all accepted, as quickly as before")
+def good_orders_are_undisturbed(context: BehaveContext) -> None:
+    """Nobody notices the faulty orders of somebody else."""
+    faulty.demand_undisturbed(context.world)
+
+
+@then("none of these commands was run on the platform's own servers")
+def hidden_commands_are_harmless(context: BehaveContext) -> None:
+    """No file was made and no address called; the same text does leave its file in the customer's own container."""
+    hidden_commands.demand_harmless(context.world)

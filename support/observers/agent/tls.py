@@ -1,0 +1,41 @@
+"""TLS as a question or a plan describes it: `certificate` and `key` to show, `authority` and `name` to demand."""
+
+from __future__ import annotations
+
+import ssl
+from collections.abc import Mapping
+from functools import lru_cache
+from pathlib import Path
+from tempfile import NamedTemporaryFile
+
+Tls = Mapping[str, str]  # texts in PEM, and the name; each may be missing
+_KEPT = 32  # contexts: making one takes longer than a request, and a run has a handful of identities
+_MEMORY = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and this one is on no disk)
+
+
+def calling(told: Tls) -> ssl.SSLContext:
+    """Without an authority any certificate is accepted: then it is measured whether somebody serves, not who."""
+    return _calling(told.get("certificate", ""), told.get("key", ""), told.get("authority", ""))
+
+
+def serving(told: Tls) -> ssl.SSLContext:
+    """For a server that asks nobody who he is."""
+    return _showing(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), told["certificate"], told["key"])
+
+
+@lru_cache(_KEPT)
+def _calling(certificate: str, key: str, authority: str) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    if authority:
+        context.load_verify_locations(cadata=authority)
+    else:
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return _showing(context, certificate, key) if certificate else context
+
+
+def _showing(context: ssl.SSLContext, certificate: str, key: str) -> ssl.SSLContext:
+    with NamedTemporaryFile("w", dir=_MEMORY if _MEMORY.is_dir() else None) as file:
+        file.write(f"{certificate}\n{key}")
+        file.flush()
+        context.load_cert_chain(file.name)
+    return context

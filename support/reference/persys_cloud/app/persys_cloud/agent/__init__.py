@@ -1,0 +1,1 @@
+"""The agent: runs the workloads of one server in its container engine."""

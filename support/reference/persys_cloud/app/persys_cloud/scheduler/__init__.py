@@ -1,0 +1,1 @@
+"""The scheduler: places orders on servers, and repairs what is lost."""

@@ -1,0 +1,80 @@
+"""Starts the scheduler: workloads on a port for the holders of certificates, agents on one for signed messages."""
+
+from ref_common.background import again_and_again
+from ref_common.pages import application
+from ref_common.web import Service
+from starlette.requests import Request
+from starlette.responses import JSONResponse, Response
+from starlette.routing import Route
+
+from persys_cloud import tls
+from persys_cloud.scheduler import figures
+from persys_cloud.scheduler.agents import Agents
+from persys_cloud.scheduler.pages import Pages
+from persys_cloud.scheduler.records import Records
+from persys_cloud.scheduler.repairs import Repairs
+from persys_cloud.scheduler.roles import Announcement, Leadership
+from persys_cloud.scheduler.servers import Servers
+from persys_cloud.settings import Scheduler
+from persys_cloud.signatures import SCHEDULERS, Signatures
+from persys_cloud.store import Store
+
+_NO_DATABASE = "the database cannot be reached"
+_CAMPAIGN_S = 0.5  # a lease that has ended is noticed so soon
+_RENEWAL = 0.3  # of the lease of an announcement: two renewals in a row may fail
+_NOTICE_S = 0.1  # after SIGTERM until the announcement and the leadership are given up
+
+
+def main() -> None:
+    """Serve until SIGTERM."""
+    settings = Scheduler.load()
+    store, signed = Store(settings), Signatures(settings, SCHEDULERS)
+
+    async def ready() -> str:
+        """Once it has had the database it stays ready: customers then get a reason, not a refused connection."""
+        return _NO_DATABASE if store.mode == "starting" else ""
+
+    service = Service(settings, ready)
+    figures.begin()
+    records, agents = Records(store, settings.coordination), Agents(settings, signed)
+    leader, announcement = Leadership(settings, store), Announcement(settings, store)
+    servers = Servers(settings, records, signed, leader)
+
+    async def health(_request: Request) -> Response:
+        well = store.mode == "normal"
+        state = {
+            "status": "healthy" if well else "degraded",
+            "mode": store.mode,
+            "reason": "" if well else _NO_DATABASE,
+        }
+        return JSONResponse(
+            state | {"instance": settings.pod_name, "leader": leader.leads, "settings": settings.told()}
+        )
+
+    async def take_leave() -> None:
+        if service.draining:
+            await announcement.withdraw()
+            await leader.give_up()
+
+    plain = application(
+        [
+            Route("/health", health),
+            Route("/nodes/register", servers.register, methods=["POST"]),
+            Route("/nodes/heartbeat", servers.heartbeat, methods=["POST"]),
+        ],
+        again_and_again(announcement.renew, _RENEWAL * settings.announce_lease_s),
+        again_and_again(leader.campaign, _CAMPAIGN_S),
+        again_and_again(servers.check, settings.node_check_interval_s),
+        again_and_again(Repairs(settings, records, agents, leader).round, settings.monitor_interval_s),
+        again_and_again(take_leave, _NOTICE_S),
+    )
+    secure = application(Pages(settings, records, agents).routes())
+    service.run(
+        (service.wrap(secure), settings.secure_port, tls.serving(settings.certificates, settings.prow_client_cert)),
+        (service.wrap(plain), settings.port),
+        host=settings.listen_address,
+    )
+
+
+if __name__ == "__main__":
+    main()

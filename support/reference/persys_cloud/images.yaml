@@ -1,0 +1,12 @@
+# The image of the reference system; etcd and CoreDNS are those that the platform brings.
+- names: [docker.io/holdfast/persys-cloud:1]
+  containerfile: images/Containerfile
+  files:
+    app: app
+    complex-app: images/complex-app
+    containers.conf: images/containers.conf
+    engine-start: images/engine-start.sh
+    pack_workloads.py: images/pack_workloads.py
+    storage.conf: images/storage.conf
+    workloads: images/workloads
+  requirements: requirements.txt

@@ -1,0 +1,147 @@
+# The platform's database, and the DNS server that reads the names of schedulers and servers from it.
+apiVersion: v1
+kind: Service
+metadata:
+  name: etcd
+  labels: {app: etcd}
+spec:
+  selector: {app.kubernetes.io/name: etcd}
+  ports: [{name: client, port: 2379, targetPort: client}]
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: etcd
+  labels: {app: etcd}
+spec:
+  serviceName: etcd
+  replicas: 1
+  selector: {matchLabels: {app.kubernetes.io/name: etcd}}
+  template:
+    metadata:
+      labels: {app: etcd, app.kubernetes.io/name: etcd}
+    spec:
+      enableServiceLinks: false    # etcd would take ETCD_PORT and the like for settings
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 5   # it waits for those who watch it; what it has confirmed is on the disk
+      securityContext: {runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, runAsNonRoot: true}
+      containers:
+        - name: etcd
+          image: localhost/holdfast/etcd:3.6.8-0
+          imagePullPolicy: IfNotPresent
+          command:
+            - etcd
+            - --data-dir=/var/lib/etcd/data
+            - --listen-client-urls=http://0.0.0.0:2379
+            - --advertise-client-urls=http://127.0.0.1:2379   # its clients are told its Service, and ask nobody
+            - --auto-compaction-mode=periodic
+            - --auto-compaction-retention=1h   # the suite reads the history of a record
+            - --snapshot-count=2000            # changes that are kept in memory
+            - --max-wals=1                     # files of 64 MB: the volume has room for this one and the next
+            - --log-level=warn
+          env:
+            - {name: GOMAXPROCS, value: "1"}   # it mostly waits
+          ports: [{name: client, containerPort: 2379}]
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          readinessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5}
+          livenessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 5, timeoutSeconds: 2, failureThreshold: 6}
+          resources:
+            requests: {cpu: 10m, memory: 64Mi}
+            limits: {memory: 384Mi}
+          volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 512Mi}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: coredns
+  labels: {app: coredns}
+data:
+  # The last number of `success` and `denial` is the shortest time for which an answer is kept: without it, 5 seconds.
+  Corefile: |
+    persys.local:1053 {
+        etcd {
+            path /skydns
+            endpoint http://{$ETCD_ENDPOINTS}
+        }
+        cache 1 {
+            success 1000 1 0
+            denial 1000 1 0
+        }
+        prometheus :9153
+        health :8080
+        ready :8181
+        errors
+        log
+    }
+  # For the suite alone: a DNS server that answers, and knows no name.
+  Empty: |
+    persys.local:1053 {
+        template ANY ANY {
+            rcode NXDOMAIN
+        }
+        prometheus :9153
+        health :8080
+        ready :8181
+    }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: coredns
+  labels: {app: coredns}
+spec:
+  selector: {app.kubernetes.io/name: coredns}
+  ports:
+    - {name: dns, port: 53, targetPort: dns, protocol: UDP}
+    - {name: dns-tcp, port: 53, targetPort: dns-tcp, protocol: TCP}
+    - {name: ready, port: 8181, targetPort: ready}
+    - {name: figures, port: 9153, targetPort: figures}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: coredns
+  labels: {app: coredns}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app.kubernetes.io/name: coredns}}
+  template:
+    metadata:
+      labels: {app: coredns, app.kubernetes.io/name: coredns}
+    spec:
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 5
+      securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true}
+      containers:
+        - name: coredns
+          image: localhost/holdfast/coredns:1
+          imagePullPolicy: IfNotPresent
+          args: [-conf, /etc/coredns/Corefile]
+          env:
+            - {name: GOMAXPROCS, value: "1"}   # it mostly waits
+            - {name: ETCD_ENDPOINTS, value: "etcd:2379"}
+          ports:
+            - {name: dns, containerPort: 1053, protocol: UDP}
+            - {name: dns-tcp, containerPort: 1053, protocol: TCP}
+            - {name: ready, containerPort: 8181}
+            - {name: figures, containerPort: 9153}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+          readinessProbe: {httpGet: {path: /ready, port: ready}, periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5}
+          livenessProbe: {httpGet: {path: /health, port: 8080}, periodSeconds: 10, timeoutSeconds: 5}
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {memory: 128Mi}
+          volumeMounts: [{name: settings, mountPath: /etc/coredns, readOnly: true}]
+      volumes: [{name: settings, configMap: {name: coredns}}]

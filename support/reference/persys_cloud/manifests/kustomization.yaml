@@ -1,0 +1,16 @@
+# The whole cloud. Its namespace is said here only; no other file names it.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+namespace: persys-cloud
+resources:
+  - settings.yaml
+  - discovery.yaml
+  - gateway.yaml
+  - scheduler.yaml
+  - servers.yaml
+  - github.yaml
+components:
+  - ../../common/manifests/service
+labels:
+  - pairs: {app.kubernetes.io/part-of: persys-cloud}
+    includeTemplates: true

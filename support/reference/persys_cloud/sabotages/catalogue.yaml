@@ -1,0 +1,291 @@
+# Every deliberate breakage of the cloud, one change each. Taken back by delivering it anew.
+#   kind     live: applied to what runs | switch: a word in SABOTAGE of persys-cloud-settings, all three programs restarted
+#   steps    what is done, in order
+#   restart  workloads that read the changed setting only at start
+#   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
+- id: PC-S-01
+  kind: live
+  change: "prow-scheduler: ready as soon as port 8084 accepts connections"
+  must_fail: [PC-101]
+  named_cause: "counts as ready although it cannot reach the database"
+  origin: general
+  steps:
+    - patch:
+        kind: deployment
+        name: prow-scheduler
+        type: strategic
+        body: {spec: {template: {spec: {containers: [{name: service, readinessProbe: {httpGet: null, tcpSocket: {port: http}}}]}}}}
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-03
+  kind: live
+  change: "REGISTRATION_CHECKS=off: neither signature nor fields of registrations and heartbeats are checked"
+  must_fail: [PC-105, PC-205]
+  named_cause: "A registration with no signature was accepted"
+  origin: defect known in the real system
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {REGISTRATION_CHECKS: "off"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-04
+  kind: switch
+  change: "running-at-acceptance: the record says Running as soon as the order is accepted"
+  must_fail: [PC-114, PC-401]
+  named_cause: "Running was shown before any container ran"
+  origin: defect known in the real system
+  steps: [{switch: running-at-acceptance}]
+- id: PC-S-05
+  kind: switch
+  change: "drop-every-fifth: every fifth accepted order is neither handed over nor looked at again"
+  must_fail: [PC-702]
+  named_cause: "an accepted order was never carried out"
+  origin: general
+  steps: [{switch: drop-every-fifth}]
+- id: PC-S-06
+  kind: switch
+  change: "ignore-details: variables, ports, volumes and limits are not given to the engine"
+  must_fail: [PC-111, PC-112]
+  named_cause: "the container lacks what was ordered"
+  origin: defect known in the real system
+  steps: [{switch: ignore-details}]
+- id: PC-S-07
+  kind: switch
+  change: "status-words: a healthy container is recorded as Unknown and counted as a failed repair"
+  must_fail: [PC-114, PC-503, PC-506]
+  named_cause: "a healthy container is reported as Unknown"
+  origin: defect known in the real system
+  steps: [{switch: status-words}]
+- id: PC-S-08
+  kind: live
+  change: "COORDINATION=off: no leader, and records are written a moment late, without looking whether they have changed"
+  must_fail: [PC-117, PC-305, PC-652]
+  named_cause: "two schedulers lead at the same time"
+  origin: defect known in the real system
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {COORDINATION: "off"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-09
+  kind: switch
+  change: "delete-record-only: removal deletes the record and leaves the container"
+  must_fail: [PC-118]
+  named_cause: "the container of a removed workload is still on"
+  origin: defect known in the real system
+  steps: [{switch: delete-record-only}]
+- id: PC-S-10
+  kind: switch
+  change: "git-not-cloned: orders from a repository are accepted and then dropped"
+  must_fail: [PC-119, PC-702]
+  named_cause: "the repository was never fetched"
+  origin: defect known in the real system
+  steps: [{switch: git-not-cloned}]
+- id: PC-S-11
+  kind: live
+  change: "GATEWAY_CLIENT_CERT=optional"
+  must_fail: [PC-201]
+  named_cause: "An order at the gateway with no certificate was accepted"
+  origin: general
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {GATEWAY_CLIENT_CERT: "optional"}}}}]
+  restart: [Deployment/api-gateway]
+- id: PC-S-12
+  kind: live
+  change: "PROW_TLS_VERIFY=off"
+  must_fail: [PC-202]
+  named_cause: "a request was sent to a scheduler that could not prove who it is"
+  origin: general
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PROW_TLS_VERIFY: "off"}}}}]
+  restart: [Deployment/api-gateway]
+- id: PC-S-13
+  kind: live
+  change: "PROW_CLIENT_CERT=optional: the caller is not checked either"
+  must_fail: [PC-203]
+  named_cause: "An order past the gateway with the certificate of a customer was accepted"
+  origin: general
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PROW_CLIENT_CERT: "optional"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-14
+  kind: switch
+  change: "sign-body-only: neither method nor page counts when an agent checks a signature"
+  must_fail: [PC-205]
+  named_cause: "A command with the signature of another page was accepted"
+  origin: defect known in the real system
+  steps: [{switch: sign-body-only}]
+- id: PC-S-15
+  kind: live
+  change: "REPLAY_CHECK=off: neither age nor repetition of a command is checked"
+  must_fail: [PC-206]
+  named_cause: "A command that was sent before was accepted"
+  origin: defect known in the real system
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {REPLAY_CHECK: "off"}}}}]
+  restart: [Deployment/prow-scheduler, StatefulSet/persys-agent]
+- id: PC-S-17
+  kind: switch
+  change: "careless-log: in place of refusing a message without a signature in its log, the agent logs its key"
+  must_fail: [PC-213]
+  named_cause: "password found in the log"
+  origin: defect known in the real system
+  steps: [{switch: careless-log}]
+- id: PC-S-18
+  kind: switch
+  change: "state-not-stored: the state of a sign-in is not saved"
+  must_fail: [PC-221]
+  named_cause: "somebody who comes back from GitHub is refused"
+  origin: defect known in the real system
+  steps: [{switch: state-not-stored}]
+- id: PC-S-19
+  kind: switch
+  change: "trust-anyone: neither the state of a sign-in nor the signature of a token is checked"
+  must_fail: [PC-222]
+  named_cause: "A forged sign-in with an unknown state was accepted"
+  origin: defect known in the real system
+  steps: [{switch: trust-anyone}]
+- id: PC-S-22
+  kind: switch
+  change: "announce-forever: the entry of a scheduler does not expire and is not withdrawn"
+  must_fail: [PC-302]
+  named_cause: "a scheduler that is gone is still listed"
+  origin: defect known in the real system
+  steps: [{switch: announce-forever}]
+- id: PC-S-23
+  kind: switch
+  change: "first-address-only: the gateway keeps to the first address that it ever found"
+  must_fail: [PC-304, PC-306]
+  named_cause: "the gateway goes on calling a scheduler that is gone"
+  origin: defect known in the real system
+  steps: [{switch: first-address-only}]
+- id: PC-S-24
+  kind: live
+  change: "DISPATCH=inline: the order is answered when the work is done, and called failed after the agent's time-out"
+  must_fail: [PC-401]
+  named_cause: "the customer had to wait"
+  origin: defect known in the real system
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {DISPATCH: "inline"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-25
+  kind: switch
+  change: "keep-output: at each look the output is appended to the record and to a list in memory"
+  must_fail: [PC-404, PC-707]
+  named_cause: "the record grows with what a workload prints"
+  origin: defect known in the real system
+  steps: [{switch: keep-output}]
+- id: PC-S-27
+  kind: live
+  change: "RETRY_POLICY=endless: neither pause nor limit"
+  must_fail: [PC-505]
+  named_cause: "a hopeless workload is tried again and again"
+  origin: defect known in the real system
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {RETRY_POLICY: "endless"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-28
+  kind: live
+  change: "REPAIR=log-only: repairs are decided and logged, not carried out"
+  must_fail: [PC-501, PC-508]
+  named_cause: "the loss was noticed, but nothing was repaired"
+  origin: defect known in the real system
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {REPAIR: "log-only"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-29
+  kind: switch
+  change: "ignore-desired-state: every workload is treated as one that should run"
+  must_fail: [PC-503]
+  named_cause: "a stopped or finished workload was started again"
+  origin: defect known in the real system
+  steps: [{switch: ignore-desired-state}]
+- id: PC-S-30
+  kind: switch
+  change: "clean-start: an agent that starts removes every container it finds"
+  must_fail: [PC-503]
+  named_cause: "the container of somebody else was stopped or removed"
+  origin: defect known in the real system
+  steps: [{switch: clean-start}]
+- id: PC-S-32
+  kind: switch
+  change: "validate-late: an order is stored before it is checked, and a fault is answered with the text of the exception"
+  must_fail: [PC-601]
+  named_cause: "a refused request left a record"
+  origin: defect known in the real system
+  steps: [{switch: validate-late}]
+- id: PC-S-33
+  kind: switch
+  change: "git-by-shell: the command that clones a repository is one text given to a shell"
+  must_fail: [PC-602]
+  named_cause: "text from an order has made a file"
+  origin: defect known in the real system
+  steps: [{switch: git-by-shell}]
+- id: PC-S-34
+  kind: switch
+  change: "refusal-marks-unhealthy: a scheduler that refuses a request is not used for 15 s"
+  must_fail: [PC-601]
+  named_cause: "the schedulers were taken out of service"
+  origin: defect known in the real system
+  steps: [{switch: refusal-marks-unhealthy}]
+- id: PC-S-36
+  kind: switch
+  change: "ack-before-store: an order is answered first and stored afterwards, errors ignored"
+  must_fail: [PC-623]
+  named_cause: "an accepted order was lost"
+  origin: general
+  steps: [{switch: ack-before-store}]
+- id: PC-S-38
+  kind: switch
+  change: "name-fragment: containers are found by a part of their name"
+  must_fail: [PC-503]
+  named_cause: "the container of somebody else was stopped or removed"
+  origin: general
+  steps: [{switch: name-fragment}]
+- id: PC-S-40
+  kind: switch
+  change: "slow-fiftieth: every fiftieth request to the gateway waits 6 s"
+  must_fail: [PC-703]
+  named_cause: "failed or took longer than 5 s"
+  origin: general
+  steps: [{switch: slow-fiftieth}]
+- id: PC-S-42
+  kind: switch
+  change: "ids-in-figures: order and repair figures carry the workload's id in place of their labels"
+  must_fail: [PC-801]
+  named_cause: "every workload adds new series"
+  origin: defect known in the real system
+  steps: [{switch: ids-in-figures}]
+- id: PC-S-43
+  kind: switch
+  change: "drop-request-id: the gateway does not pass the request number on"
+  must_fail: [PC-802]
+  named_cause: "cannot be found in the log of scheduler under its number"
+  origin: general
+  steps: [{switch: drop-request-id}]
+- id: PC-S-44
+  kind: live
+  change: "COREDNS_ADDR=coredns:54: nobody answers there, and the gateway gets by on the configured address"
+  must_fail: [PC-303]
+  named_cause: "uses the source fallback"
+  origin: own
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {COREDNS_ADDR: "coredns:54"}}}}]
+  restart: [Deployment/api-gateway]
+- id: PC-S-45
+  kind: live
+  change: "FAILOVER_AFTER_S=3600: the workloads of a silent server are left there for an hour"
+  must_fail: [PC-509]
+  named_cause: "it stays on the lost server"
+  origin: own
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {FAILOVER_AFTER_S: "3600"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-46
+  kind: live
+  change: "PROW_DEADLINE_S=30: the gateway waits for a scheduler that hangs"
+  must_fail: [PC-621]
+  named_cause: "a customer had no answer for"
+  origin: own
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PROW_DEADLINE_S: "30"}}}}]
+  restart: [Deployment/api-gateway]
+- id: PC-S-47
+  kind: live
+  change: "PLACEMENT=first: the first active server gets every workload, whatever it needs"
+  must_fail: [PC-651, PC-654]
+  named_cause: "by the record it is on"
+  origin: own
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PLACEMENT: "first"}}}}]
+  restart: [Deployment/prow-scheduler]
+- id: PC-S-48
+  kind: live
+  change: "DRAIN_S=0: an instance closes its ports while requests are still sent to it"
+  must_fail: [PC-710]
+  named_cause: "requests failed"
+  origin: own
+  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {DRAIN_S: "0"}}}}]
+  restart: [Deployment/api-gateway, Deployment/prow-scheduler]

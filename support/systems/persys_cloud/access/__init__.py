@@ -1,0 +1,1 @@
+"""Who is let in: certificates, signatures and sign-ins."""

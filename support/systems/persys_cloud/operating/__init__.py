@@ -1,0 +1,1 @@
+"""Schedulers and servers, and the platform under load."""
