@@ -128,6 +128,14 @@ def test_a_publication_whose_answer_is_lost_is_made_once(market):
     assert copies(market, title) == [again.json()["id"]]
 
 
+def test_a_publication_that_an_ending_instance_has_cancelled_is_sent_again(market):
+    title = f"Ring {uuid4()}"
+    market.proxy.plan("listings", f"kind=status,arg=1,count=1,{CREATE}")
+    answer = market.monolith.publish(INVITED, title=title)
+    assert told(answer) == (201, "microservice", None)
+    assert copies(market, title) == [answer.json()["id"]]
+
+
 def test_without_a_connection_a_publication_is_the_monolith_s(market):
     """Nothing was sent, so nothing can be doubled; afterwards the same key finds it again."""
     title, key, port = f"Ring {uuid4()}", str(uuid4()), free_port()

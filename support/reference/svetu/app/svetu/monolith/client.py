@@ -140,10 +140,13 @@ def _retries(settings: Monolith) -> dict[str, Any]:
         "initialBackoff": "0.05s",
         "maxBackoff": "0.2s",
         "backoffMultiplier": 2,
-        "retryableStatusCodes": ["UNAVAILABLE"],
+        "retryableStatusCodes": ["UNAVAILABLE", "CANCELLED"],
     }
-    names = [service] if every else [service | {"method": method} for method in READS]
-    return {"methodConfig": [{"name": names, "retryPolicy": policy}]}
+    # An instance that ends cancels the calls that arrive in its last moment. It has not begun them, so a change
+    # may be sent again, too.
+    of_changes = policy if every else policy | {"retryableStatusCodes": ["CANCELLED"]}
+    reads = [service | {"method": method} for method in READS]
+    return {"methodConfig": [{"name": reads, "retryPolicy": policy}, {"name": [service], "retryPolicy": of_changes}]}
 
 
 def _is_answer(error: BaseException) -> bool:
