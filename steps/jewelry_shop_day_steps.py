@@ -1,8 +1,8 @@
-"""Creating a shop, its people, its stock, its sales and its working day."""
+"""Creating a shop, its people and its stock; its working day, rushes at the tills, and books that add up."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from decimal import Decimal
 
 from support.clients.answers import answered_within
@@ -10,9 +10,9 @@ from support.components.comparison import has_no_differences
 from support.expect import expect
 from support.running.grammar import given, then, when
 from support.running.vocabulary import Duration
-from support.systems.jewelry_shop.sales import goods, opening, selling
+from support.systems.jewelry_shop.sales import books, concurrent_sales, goods, opening, prices, selling
 from support.systems.jewelry_shop.shop import shop_of
-from support.systems.jewelry_shop.store import Store
+from support.systems.jewelry_shop.store import Piece, Store
 from support.world import BehaveContext, World
 
 
@@ -116,3 +116,39 @@ def all_of_this_succeeds(context: BehaveContext, limit: Duration) -> None:
     """Everything was confirmed, and the stock is lower by its sale."""
     day = context.world.things.get(selling.WorkingDay)
     expect(day, selling.succeeds_within(limit), "A new shop did not get as far as its first sale in time")
+
+
+@given('"{company:Company}" has {number:Count} tills')
+def shop_has_tills(context: BehaveContext, company: str, number: int) -> None:
+    """So many tills stand ready in the shop."""
+    context.world.things.put(concurrent_sales.Tills(context.world.things.get(Store, company).open_tills(number)))
+
+
+@when("every till tries to sell one ring at the same moment")
+def every_till_sells(context: BehaveContext) -> None:
+    """Every till sells one piece of the same kind, all at once."""
+    things = context.world.things
+    things.put(concurrent_sales.sell_at_once(things.get(Store), things.get(Piece), things.get(concurrent_sales.Tills)))
+
+
+@when('"{company:Company}" goes through a day of sales, a rush, refused sales and corrections of the stock')
+def shop_goes_through_day(context: BehaveContext, company: str) -> None:
+    """A day that has everything in it which the books must bear."""
+    store, tills = context.world.things.get(Store, company), context.world.things.get(concurrent_sales.Tills)
+    concurrent_sales.go_through_a_day(store, tills)
+
+
+@then("stock and money of every shop match its sales")
+def books_add_up(context: BehaveContext) -> None:
+    """Stock and sums are recomputed from every stored row."""
+    all_books = concurrent_sales.read_all_books(shop_of(context.world))
+    expect(all_books, concurrent_sales.all_add_up(books.adds_up()), "Stock or money of a shop does not add up")
+
+
+@when("the salesperson sells {goods:Goods} with {reduction:Reduction} discount at {tax:Percent} tax")
+def salesperson_sells_goods(
+    context: BehaveContext, goods: Sequence[prices.Line], reduction: prices.Reduction, tax: Decimal
+) -> None:
+    """Goods of these prices, with their own discounts and one on the whole; the price is asked before the sale."""
+    store = context.world.things.get(Store)
+    context.world.things.put(prices.price_and_sell(shop_of(context.world), store, goods, reduction, tax))

@@ -1,16 +1,63 @@
-"""People at work in the shop while something happens, and what its parts do in a release or without their leader."""
+"""The shop's status pages and logs, what it keeps, and people at work in it while something happens."""
 
 from __future__ import annotations
 
+from support.components.postgres import replication_at_rest
 from support.components.postgres.failover import Failover
+from support.components.redis import durability
 from support.expect import expect
-from support.running.grammar import given, then
+from support.running.grammar import given, then, when
 from support.running.vocabulary import Duration
-from support.systems.jewelry_shop import customers, following, said_in_outage
-from support.systems.jewelry_shop.sales import exports
+from support.systems.jewelry_shop import counters, customers, following, health_pages, logged_day, said_in_outage
+from support.systems.jewelry_shop.sales import baskets, exports, selling
 from support.systems.jewelry_shop.shop import shop_of
 from support.systems.jewelry_shop.sign_in import kept_session, web_session
 from support.world import BehaveContext
+
+
+@when("the salesperson opens many pages and makes some sales")
+def salesperson_works(context: BehaveContext) -> None:
+    """Hundreds of requests and some sales; the counters of all instances are read all the while."""
+    context.world.things.put(counters.count(context.world))
+
+
+@when("people sign in, mistype their passwords, sell, and order background work")
+def people_live_a_day(context: BehaveContext) -> None:
+    """Everything that has to do with passwords and keys, each request under a number of its own."""
+    context.world.things.put(logged_day.live(context.world))
+
+
+@then("every status page says within {limit:Duration} that {news:News}")
+def every_status_page_says(context: BehaveContext, limit: Duration, news: str) -> None:
+    """Each instance tells the truth in time, with all that was agreed, and calls nothing else missing."""
+    health_pages.demand_news(context.world, news, limit)
+
+
+@when("the salesperson parks a basket")
+def salesperson_parks_basket(context: BehaveContext) -> None:
+    """A basket is put aside through the application."""
+    context.world.things.put(baskets.park(context.world))
+
+
+@then("the basket is found on the leading cache server")
+def basket_is_on_leader(context: BehaveContext) -> None:
+    """The name by which the cache is known leads to the leader, and the basket is there."""
+    where = durability.find_on_master(context.world.installation, context.world.things.get(durability.Value))
+    expect(where, durability.lies_on_the_master("basket"), "A parked basket is not on the leading cache server")
+
+
+@given("a parked basket is kept on every cache server")
+def basket_is_on_every_server(context: BehaveContext) -> None:
+    """A basket is parked through the shop and has reached the leader and both copies."""
+    context.world.things.put(baskets.park_everywhere(context.world))
+
+
+@then("the sale is on both copies within {limit:Duration}")
+def sale_is_on_both_copies(context: BehaveContext, limit: Duration) -> None:
+    """The confirmed sale is read in each copy of the database, in time."""
+    sale, jewelry = context.world.things.get(selling.Selling), context.world.installation
+    matcher, reason = replication_at_rest.is_visible_on(2), "A sale is not in every copy of the database"
+    context.world.eventually(lambda _: selling.copies_of(jewelry, sale), matcher, limit, reason)
 
 
 @then("every part of the shop uses the new leader within {limit:Duration}")
