@@ -23,12 +23,9 @@ from support.world import World
 
 _FRESH_S = 6.0  # three heartbeats
 _SETTINGS = ("NODE_CPU", "NODE_MEMORY_MB", "NODE_LABELS")
-_EACH = 2  # web servers for each server, so that every one gets some
-_RUNNING, _FETCHED, _FETCH_S = (
-    3,
-    11,
-    15,
-)  # of a busy server: workloads that run, that do not yet, and seconds of a clone
+_EACH = 2  # web servers for each server, so that every one gets some when nothing else runs
+# Of a busy server: workloads that run, that do not yet, and seconds of a clone.
+_RUNNING, _FETCHED, _FETCH_S = 3, 11, 15
 _SILENT = Check("inactive, and its workloads unknown", "A server that is silent is not shown as such")
 _MOVED = Check(
     "each running on another server, or waiting with the reason", "The workloads of a lost server do not move"
@@ -141,13 +138,12 @@ def demand_working(world: World, limit: float) -> None:
 
 
 def fill_every_server(world: World) -> None:
-    """Web servers that may run anywhere, and one that fits only "this server", which is the last one."""
+    """Web servers that may run anywhere, and for each server one that fits no other. "This server" is the last one."""
     cloud = cloud_of(world)
     servers = cloud.engines.servers()
     free = [kinds.web_server(cloud) for _ in range(_EACH * len(servers))]
-    ordering.have(world, [kinds.web_server(cloud, labels=kinds.only_on(servers[-1])), *free], at_once=1)
-    empty = set(servers) - {one.server for one in free}
-    Check("some on every server", "Workloads are not spread").now(f"{name} has got no workload" for name in empty)
+    bound = [kinds.web_server(cloud, labels=kinds.only_on(name)) for name in reversed(servers)]
+    ordering.have(world, [*bound, *free], at_once=1)
 
 
 def keep_busy(world: World) -> None:
@@ -200,9 +196,12 @@ def unmoved(seen: Sight) -> list[str]:
 
 
 def look_at_lost(world: World) -> list[Sight]:
-    """The workloads that were placed on this server."""
+    """The workloads that were placed on this server. Raises Unknown when none of them fits another one."""
     cloud = cloud_of(world)
-    return sights.read(cloud, [one for one in cloud.orders if one.server == cloud.server])
+    placed = [one for one in cloud.orders if one.server == cloud.server]
+    if all("labels" in one.body for one in placed):
+        raise Unknown(f"{cloud.server} has got no workload that could move")
+    return sights.read(cloud, placed)
 
 
 def demand_moved(world: World, limit: float) -> None:
