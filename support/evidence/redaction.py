@@ -152,17 +152,24 @@ class Redactor:
             if found <= self._known:
                 return
             self._known |= found
-            # The longest first: a secret that contains another one is masked as a whole.
-            ordered = sorted(self._known, key=lambda form: (-len(form), form))
-            self._registered = re.compile("|".join(re.escape(form) for form in ordered))
+            self._registered = None
 
     def redact(self, text: str) -> str:
         """The text without secrets, and such that it can be written; what cannot is seen to be missing."""
         return _HALVES.sub(UNREADABLE, self._mask(text))
 
+    def _all_registered(self) -> re.Pattern[str] | None:
+        """Made when a text needs it: that takes long, and a scenario may register many secrets while its time runs."""
+        with self._lock:
+            if self._registered is None and self._known:
+                # The longest first: a secret that contains another one is masked as a whole.
+                ordered = sorted(self._known, key=lambda form: (-len(form), form))
+                self._registered = re.compile("|".join(re.escape(form) for form in ordered))
+            return self._registered
+
     def _mask(self, text: str) -> str:
-        if self._registered is not None:
-            text = self._registered.sub(MASK, text)
+        if (registered := self._all_registered()) is not None:
+            text = registered.sub(MASK, text)
         for pattern, replace in _PATTERNS:
             text = pattern.sub(replace, text)
         return text
