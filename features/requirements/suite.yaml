@@ -26,8 +26,7 @@ requirements:
 - {id: HF-09, title: "Cluster, context and namespace are the ones that the user means, the same for every command; a wrong place is refused before anything is changed.", source: "bud-stack (k3d, kind, existing chosen by itself)"}
 - {id: HF-10, title: "No scenario hangs: each has a time limit, and waiting tells done, failed, cancelled, late and unreachable apart.", source: "bud-stack (300 s, 600 at most)"}
 - {id: HF-11, title: "Test data come from one place, are valid, unique and marked with their run.", source: "bud-stack"}
-- {id: HF-12, title: "The suite runs inside the cluster as a Job, and gives one report.", source: "persys-cloud (test runner as a Deployment)",
+- {id: HF-12, title: "The suite runs inside the cluster as a Job, load also split over several pods, and gives one report.", source: "persys-cloud (test runner as a Deployment)",
    tests: support/tests/running/test_in_cluster.py}
 - {id: HF-13, title: "Whoever wants to know a result learns it without opening the report: a summary for a pull request, a web address that is called, a history of runs.", source: "persys-cloud (notifications, dashboards)",
    tests: support/tests/evidence/test_summary.py}
-- {id: HF-14, title: "A run inside the cluster can be split over several pods, and still gives one report.", source: "persys-cloud (test runner as a Deployment)"}
