@@ -53,7 +53,7 @@ def customers_ask_every_page(context: BehaveContext, number: int) -> None:
 
 @when("{number:Count} workloads are ordered, print something and are removed")
 def workloads_come_and_go(context: BehaveContext, number: int) -> None:
-    """Ten at a time, after a warm-up; what the platform needs is read all the while."""
+    """25 at a time, after a warm-up; what the platform needs is read all the while."""
     context.world.things.put(leaks.go_through(context.world, number))
 
 
@@ -78,13 +78,6 @@ def schedulers_are_listed(context: BehaveContext, limit: Duration) -> None:
 @then("every gateway uses {source:Source} within {limit:Duration}")
 def gateways_use(context: BehaveContext, source: str, limit: Duration) -> None:
     """It says so and takes an order; the DNS server has seen the questions of one that uses it."""
-    announced.demand_source(context.world, source, limit)
-
-
-@then("every gateway uses {source:Source} within {limit:Duration} after the DNS server is back")
-def gateways_use_again(context: BehaveContext, source: str, limit: Duration) -> None:
-    """The same, and the time counts from then."""
-    announced.await_dns(context.world)
     announced.demand_source(context.world, source, limit)
 
 

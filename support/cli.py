@@ -273,8 +273,7 @@ def _parser() -> argparse.ArgumentParser:
     test.add_argument(
         "--jobs",
         type=_positive,
-        default=2,
-        help="processes for scenarios that break nothing; the others run alone after them (default: %(default)s)",
+        help="processes for scenarios that break nothing; the others run alone after them (default: the profile's, 2)",
     )
     test.add_argument("--seed", type=int, help="number that decides the order (default: one at random, printed)")
     test.add_argument("--failed", action="store_true", help="only what was red in the last run; its report shows both")

@@ -30,8 +30,6 @@ from support.platforms.base import NodeFaults
 from support.waiting import Broken, Deadline, Unknown
 from support.world import World
 
-# Seconds for which the shop must be whole before the next scenario: one good look may fall between two bad ones.
-_CALM_S = 5.0
 _CALM_AFTER_CALLS_S = 1.0  # no instance was touched, so none is announced anew: some looks for circuit breakers
 # After a machine has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
 _CALM_AFTER_MACHINE_S = 25.0
@@ -65,7 +63,7 @@ class Injector:
 
         `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
         """
-        self.calm = max(self.calm, calm or _calm_after(fault))
+        self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is
         # demanded, then shops are removed.
@@ -123,10 +121,10 @@ class Injector:
         return f"{reason} ({self.system.always})" if self.system.always else reason
 
 
-def _calm_after(fault: Fault) -> float:
+def _calm_after(fault: Fault, usual: float) -> float:
     if isinstance(fault, MachineFault | ClusterPowerOff):
         return _CALM_AFTER_MACHINE_S
-    return _CALM_AFTER_CALLS_S if isinstance(fault, CallsDisturbed) else _CALM_S
+    return _CALM_AFTER_CALLS_S if isinstance(fault, CallsDisturbed) else usual
 
 
 def injector(world: World) -> Injector:

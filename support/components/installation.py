@@ -91,6 +91,8 @@ class Installation:
     ready_page: ClassVar[str] = "/health/ready/"
     # The promise that everything is whole again after each fault, whatever the scenario is about; empty: it has no id.
     always: ClassVar[str] = ""
+    # Seconds for which it must be whole before the next scenario: one good look may fall between two bad ones.
+    calm_s: ClassVar[float] = 5.0
 
     def __init__(self, world: World) -> None:
         suite = world.suite

@@ -32,6 +32,7 @@ _TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its machine", CA
 # What was done to the system while customers came.
 NORMAL, _SINCE = "in normal operation", "while something was broken, changed or repaired"
 
+IN_RELEASE = 3000  # requests, as most catalogues promise: a slower pace takes longer
 LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
 _REACHED_S = 60.0  # seconds until the agent of a machine that was cut off can be reached again
 _STOP_S = 30.0  # seconds until attempts under way have ended: the longest deadline is 12 s
@@ -51,6 +52,7 @@ class Traffic:
     needed: int = NEEDED  # confirmed attempts before and after a fault without which nothing is said
     beside: Sequence[str] = ()  # probes of the same pace as the leading one: a verdict is about the worst of them
     needed_writes: int = NEEDED  # the same of what they write, where only some of them do
+    needed_in_release: int = IN_RELEASE  # the same of requests while instances are replaced
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
     abandoned: bool = False  # whether the observer was lost before it could be read to the end

@@ -243,6 +243,8 @@ class Profile(Section):
     """what may not be done here, each with the reason"""
     allow: Allow = Allow()
     """what is never done elsewhere, each with the reason"""
+    jobs: int = Field(default=2, ge=1)
+    """how many scenarios that break nothing may run at the same time"""
     own: dict[str, Any] = {}
     """what only one system's promises need"""
 

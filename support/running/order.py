@@ -26,6 +26,7 @@ class Unit:
     feature: int
     scenario: int
     harm: int = 0  # 0: may run beside others
+    slow: bool = False
 
     @property
     def key(self) -> tuple[int, int]:
@@ -54,7 +55,7 @@ def harm_of(tags: Collection[str]) -> int:
 def order_of(features: Sequence[Any], config: Any, seed: int) -> Order:
     """All scenarios that the selection asks for, shuffled by the seed."""
     units = [
-        Unit(place, number, harm_of({str(tag) for tag in scenario.effective_tags}))
+        Unit(place, number, harm_of({str(tag) for tag in scenario.effective_tags}), "slow" in scenario.effective_tags)
         for place, feature in enumerate(features)
         for number, scenario in enumerate(feature.walk_scenarios())
         if is_chosen(scenario, config)
@@ -65,7 +66,7 @@ def order_of(features: Sequence[Any], config: Any, seed: int) -> Order:
     alone = sorted(
         (unit for unit in units if unit.harm), key=lambda unit: (unit.harm, platforms.index(platforms[unit.feature]))
     )
-    return Order(seed, [unit for unit in units if not unit.harm], alone)
+    return Order(seed, sorted((unit for unit in units if not unit.harm), key=lambda unit: not unit.slow), alone)
 
 
 def is_chosen(scenario: Any, config: Any) -> bool:

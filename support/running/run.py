@@ -34,7 +34,7 @@ _PARALLEL = "support.running.parallel:ParallelRunner"
 def test(
     arguments: Sequence[str],
     nodes: int,
-    jobs: int,
+    jobs: int | None,
     seed: int | None,
     *,
     notify: str,
@@ -61,7 +61,14 @@ test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of
 
 
 def _test(
-    arguments: Sequence[str], nodes: int, jobs: int, seed: int | None, steps: Steps, *, failed: bool, in_cluster: bool
+    arguments: Sequence[str],
+    nodes: int,
+    jobs: int | None,
+    seed: int | None,
+    steps: Steps,
+    *,
+    failed: bool,
+    in_cluster: bool,
 ) -> tuple[int, Path]:
     """The exit code, and the folder of the run."""
     settings = settings_from()
@@ -75,8 +82,10 @@ def _test(
         run_dir = last or places.new_run_dir(settings.run)
         environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         environment |= {} if seed is None else {SEED_VARIABLE: str(seed)}
+        profiles = choice.settle_profiles(where)
+        jobs = jobs or min(profile.jobs for profile in profiles.values())
         words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *again.ARGUMENTS[: 2 * failed], *arguments]
-        with use_measured(run_dir, where.connect, choice.settle_profiles(where)):
+        with use_measured(run_dir, where.connect, profiles):
             code = _behave_in_cluster(words, environment, where, steps) if in_cluster else behave(words, environment)
     if any((run_dir / "results").glob("*-result.json")):  # a refused run has none
         code = _conclude(run_dir, code, steps)

@@ -102,6 +102,7 @@ REGISTRY: tuple[Tag, ...] = (
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
     Tag("destructive", "harm", "stops the whole system, or a machine under it; needs the cluster for itself"),
     Tag("wip", "state", "in work: skipped with this reason, whatever --tags says"),
+    Tag("slow", "when", "takes minutes: begins first, so that the others run meanwhile"),
     Tag("serial", "when", "must not run beside other scenarios"),
     *(Tag(severity.value, "report", "the severity that the report shows") for severity in Severity),
     Tag("allure.label.owner:x", "report", "a label of Allure, or a link such as allure.issue:https://...", _ALLURE),

@@ -13,14 +13,8 @@ Feature: Monitoring and logs of the cloud
       When a customer orders something else under the same id
       And it is killed on its server
       Then every workload runs exactly once within 13 seconds
-      And the figures show exactly these requests, workloads and repairs
-
-    @PC-801 @serial
-    Scenario: A hundred workloads add no series to the figures
-      Given the figures of all parts have been read
-      When customers order 100 web servers one after the other
-      Then every workload runs exactly once within 3 minutes
       And the figures have no series for single workloads
+      And the figures show exactly these requests, workloads and repairs
 
   Rule: Support can follow every order through the logs
 

@@ -20,7 +20,6 @@ Feature: Finding the schedulers
       Examples: Changes
         | something happens                                     | limit     |
         | the leading scheduler is shut down                    | 3 seconds |
-        | the leading scheduler freezes for 10 seconds          | 8 seconds |
         | the entry of a scheduler is deleted from the database | 8 seconds |
 
   Rule: Customers can order while schedulers come and go
@@ -51,12 +50,13 @@ Feature: Finding the schedulers
       Given a web server is running
       Then exactly one scheduler leads at each of 100 looks
 
-    @PC-305 @critical @disruptive @needs.own.several_schedulers
+    @PC-305 @PC-302 @critical @disruptive @needs.own.several_schedulers
     Scenario: A leader that wakes up again does not repair what its successor has repaired
       Given a web server is running
       When the leading scheduler freezes for 10 seconds
       And it is stopped on its server
       Then another scheduler leads within 6 seconds
+      And service discovery names exactly the schedulers that work within 8 seconds
       And every workload runs exactly once within 13 seconds
       And it is not repaired a second time after the failure has ended
 
@@ -65,19 +65,21 @@ Feature: Finding the schedulers
     @PC-306 @critical @disruptive
     Scenario: Customers go on ordering at new schedulers while the DNS server is away
       Given customers are ordering workloads
-      When every instance of the DNS server is stopped for 45 seconds
+      When the DNS server is stopped
       And every scheduler is replaced, one after the other
       Then every gateway uses the configured address within 7 seconds
-      And every gateway uses the announced schedulers within 7 seconds after the DNS server is back
+      When the DNS server is as before
+      Then every gateway uses the announced schedulers within 7 seconds
       And customers are served again within 5 seconds
       And no order is lost, doubled, or carried out although it was refused
 
     @PC-306 @disruptive
     Scenario: Customers go on ordering while the DNS server answers and knows nothing
       Given customers are ordering workloads
-      When the DNS server knows no name for 25 seconds
+      When the DNS server forgets every name
       Then every gateway uses the configured address within 25 seconds
-      And every gateway uses the announced schedulers within 7 seconds after the DNS server is back
+      When the DNS server is as before
+      Then every gateway uses the announced schedulers within 7 seconds
       And customers are served again within 5 seconds
       And no order is lost, doubled, or carried out although it was refused
 
@@ -85,7 +87,7 @@ Feature: Finding the schedulers
     Scenario: A gateway that knows no scheduler at all says so and stays up
       Given customers are ordering workloads
       When the gateway loses its configured address
-      And every instance of the DNS server is stopped for 20 seconds
+      And every instance of the DNS server is stopped for 12 seconds
       Then orders were refused with the reason meanwhile
       And every order had an answer within 5 seconds
       And no instance of the gateway has restarted

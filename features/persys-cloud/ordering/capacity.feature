@@ -40,11 +40,13 @@ Feature: Room on the servers
 
   Rule: Every server gets its share of the workloads
 
-    @PC-654 @serial @needs.own.several_servers
-    Scenario: Equal workloads are spread over all servers
+    @PC-654 @PC-702 @serial @needs.own.several_servers
+    Scenario: Equal workloads are spread over all servers, and counted
+      Given the figures of all parts have been read
       When customers order 30 web servers one after the other
       Then every workload runs exactly once within 60 seconds
       And no server has more than 4 workloads more than another
+      And the figures show exactly these requests, workloads and repairs
 
     @PC-654 @PC-105 @disruptive @needs.own.several_servers
     Scenario: A server that joins while customers order gets new workloads

@@ -34,7 +34,7 @@ Feature: Refused orders
 
   Rule: Text in an order is never a command to the platform
 
-    @PC-602 @critical @serial @needs.own.server_files @needs.own.github_standin
+    @PC-602 @critical @needs.own.server_files @needs.own.github_standin
     Scenario: Commands that are hidden in an order are not executed on a server
       When a customer hides commands in every text of an order
       Then none of these commands was run on the platform's own servers

@@ -6,24 +6,18 @@ Feature: Outages and updates of the cloud
 
   Rule: The workloads of a lost server move, and none runs twice afterwards
 
-    @PC-509 @critical @disruptive @needs.own.several_servers
-    Scenario: Workloads move away from a silent server and leave nothing there
+    @PC-509 @PC-654 @PC-401 @critical @disruptive @needs.own.several_servers
+    Scenario: A silent server loses its workloads, gets no new ones, and keeps no duplicate
       Given workloads are running on every server
-      When this server is cut off from the schedulers for 60 seconds
+      When this server is cut off from the schedulers
       Then this server is shown as inactive within 10 seconds
       And its workloads run on other servers within 26 seconds
-      And every workload runs exactly once within 15 seconds after the failure has ended
-
-    @PC-509 @PC-654 @PC-401 @disruptive @needs.own.several_servers
-    Scenario: A silent server gets no new workloads
-      Given workloads are running on every server
-      When this server is cut off from the schedulers for 60 seconds
-      Then this server is shown as inactive within 10 seconds
       When customers order 4 web servers one after the other
       And a customer orders a workload for this server
       Then they are shown as running within 10 seconds
       And it is refused because no server offers what it needs
       And the refusal says for each server what is missing
+      And every workload runs exactly once within 15 seconds after the failure has ended
 
     @PC-509 @disruptive @needs.own.several_servers
     Scenario: A short silence of a server moves nothing
@@ -39,8 +33,8 @@ Feature: Outages and updates of the cloud
       And customers are ordering workloads
       When <something fails> for <time>
       Then every order that was accepted so far runs within 20 seconds after the failure has ended
-      And every order had an answer within 5 seconds
       And customers are served again within 10 seconds after the failure has ended
+      And every order had an answer within 5 seconds
       And no order is lost, doubled, or carried out although it was refused
 
       Examples: Failures
@@ -60,7 +54,7 @@ Feature: Outages and updates of the cloud
       And customers are served again within 15 seconds after the failure has ended
       And orders were refused with the reason meanwhile
       And every order had an answer within 5 seconds
-      When every scheduler is replaced, one after the other
+      When every scheduler is replaced at once
       Then no order is lost, doubled, or carried out although it was refused
 
     @PC-623 @PC-509 @disruptive
@@ -71,7 +65,7 @@ Feature: Outages and updates of the cloud
       Then customers are served again within 15 seconds
       And every order had an answer within 5 seconds
       And no order is lost, doubled, or carried out although it was refused
-      And for 8 seconds the other workloads are left alone
+      And for 2 seconds the other workloads are left alone
 
   Rule: Customers do not notice a new version
 

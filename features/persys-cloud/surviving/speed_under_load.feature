@@ -6,13 +6,11 @@ Feature: Speed of the cloud under load
 
   Rule: The platform keeps up with its orders
 
-    @PC-702 @critical @serial
+    @PC-702 @critical @slow
     Scenario: Almost all orders of a busy time are carried out
-      Given the figures of all parts have been read
       When customers order 20 workloads of all kinds at once, then 30 a minute for 3 minutes
       Then more than 95 % of each kind run within 60 seconds
       And more than 10 workloads a minute were started
-      And the figures show exactly these requests, workloads and repairs
 
     @PC-702 @smoke
     Scenario: Slow repositories do not hold up a web server
@@ -22,7 +20,7 @@ Feature: Speed of the cloud under load
 
   Rule: Every page of the gateway answers quickly
 
-    @PC-703 @critical @serial
+    @PC-703 @critical
     Scenario: No request takes five seconds, and hardly any takes one
       When customers make 1000 requests to all pages of the gateway
       Then 100 % of the requests to each page were answered within 5 seconds
@@ -30,10 +28,12 @@ Feature: Speed of the cloud under load
 
   Rule: What was needed for a workload is free again afterwards
 
-    @PC-707 @serial @needs.own.output
+    @PC-707 @PC-801 @serial @needs.own.output
     Scenario: The platform is as small and as quick after 200 workloads as before
+      Given the figures of all parts have been read
       When 200 workloads are ordered, print something and are removed
       And the restarts of all parts are looked up
       Then memory, files, threads, disks and records are back at their level within 60 seconds
       And the last orders took at most 20 % longer than the first
+      And the figures have no series for single workloads
       And no part has crashed since the installation

@@ -186,12 +186,15 @@ def have_the_agreed_fields(day: LoggedDay) -> ComplaintMatcher[Sequence[Containe
     return without_complaints("every line with the agreed fields", complaints)
 
 
+_BEGINNING = 20  # characters of a line by which somebody finds it
+
+
 def _wrong_fields(agreed: LogFormat, log: ContainerLog, line: str, version: str, service: str) -> list[str]:
     if log.part in agreed.other_lines and agreed.other_lines[log.part].match(line):
         return []
     told, name = parsed(line), log.title
     if not told:
-        return [f"a line of {name} is no JSON object"]
+        return [f"a line of {name} is no JSON object, it begins with {line.split()[0][:_BEGINNING]!r}"]
     wanted = [*agreed.fields, *agreed.further_fields(log.part, str(told.get("event")))]
     found = [f"{name}: a line {told.get('event')} lacks {key}" for key in wanted if key not in told]
     truths = {"pod": log.pod, "service": service, "version": version}

@@ -10,6 +10,7 @@ from support.components.fault_injection import injector, warm_up
 from support.components.incident import let_happen
 from support.components.installation import Installation
 from support.components.postgres.cluster import Postgres
+from support.components.traffic import IN_RELEASE
 from support.components.workloads.workloads import PartState, Pod, Workload
 from support.evidence.attach import attach_table
 from support.faults.pods import PodsEvicted
@@ -44,7 +45,7 @@ class Taken:
     """Instances that were taken away while customers were looking."""
 
     since: float  # on the customers' clock
-    needed: int = 3000  # requests without which nothing is said, as the catalogues promise: a slower pace takes longer
+    needed: int = IN_RELEASE  # requests without which nothing is said
 
 
 def lose_instance(world: World, part: str, loss: str) -> Deletion:
@@ -90,7 +91,7 @@ def begin_to_count(world: World) -> None:
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
-        world.things.put(Taken(traffic.run.mark("taken")))
+        world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release))
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,7 +13,7 @@ from support.components.configuration.changed import change
 from support.components.fault_injection import injector
 from support.components.incident import Incident, let_happen
 from support.components.victims import CRASHES, SHUT_DOWN, Victim
-from support.components.workloads.replacement import await_full_number
+from support.components.workloads.replacement import await_full_number, stop_all
 from support.components.workloads.workloads import Pod, Workload, all_pods
 from support.faults.base import Fault, Injection
 from support.faults.pods import PodDeleted
@@ -33,8 +33,8 @@ from support.systems.persys_cloud.settings import AGENT, DNS, GATEWAY, SCHEDULER
 from support.waiting import Unknown
 from support.world import World
 
-_ADDED_S = 300.0  # after which the janitor takes an added server away, also when the suite has died
-_REPLACED = "is replaced"
+_LONGEST_S = 150.0  # after which the janitor ends what a later sentence is to end, also when the suite has died
+_REPLACED, _CUT_OFF = "is replaced", "is cut off from the schedulers"
 
 
 @dataclass(slots=True)
@@ -106,6 +106,14 @@ def _replace_all(world: World) -> None:
     count_from_now(world)
 
 
+def _replace_together(world: World) -> None:
+    schedulers = world.the(Workload, SCHEDULER)
+    for pod in schedulers.ready_pods():
+        _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
+    await_full_number(world, SCHEDULER)
+    count_from_now(world)
+
+
 def _delete_entry(world: World) -> None:
     """The scheduler itself is to mend it."""
     cloud, (_, pod) = cloud_of(world), _leader(world)
@@ -146,16 +154,16 @@ def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
 
 def _add_server(world: World) -> None:
     cloud = cloud_of(world)
-    _strike(world, fault := InstanceAdded(cloud.namespace, cloud.profile.entry(AGENT).name, _ADDED_S), [])
+    _strike(world, fault := InstanceAdded(cloud.namespace, cloud.profile.entry(AGENT).name, _LONGEST_S), [])
     cloud.server = fault.added
 
 
-def _empty_dns(world: World, seconds: float) -> None:
+def _empty_dns(world: World) -> None:
     """It is started anew with other settings, and answers every question with: no such name."""
     cloud = cloud_of(world)
     entry = cloud.profile.entry(DNS)
     changed = {"spec": {"containers": [{"name": entry.container, "args": cloud.own.empty_dns}]}}
-    _strike(world, Released(cloud.namespace, entry.name, changed, "settings without names", seconds), [])
+    _strike(world, Released(cloud.namespace, entry.name, changed, "settings without names", _LONGEST_S), [])
 
 
 def _take_address_away(world: World) -> None:
@@ -183,7 +191,10 @@ OWN = [
         "the leading scheduler", {CRASHES: _crash_leader, SHUT_DOWN: _shut_leader_down}, {"freezes": _freeze_leader}
     ),
     Victim("one scheduler", {_REPLACED: _replace_one}),
-    Victim("every scheduler", {f"{_REPLACED}, one after the other": _replace_all}),
+    Victim(
+        "every scheduler",
+        {f"{_REPLACED}, one after the other": _replace_all, f"{_REPLACED} at once": _replace_together},
+    ),
     Victim("the entry of a scheduler", {"is deleted from the database": _delete_entry}),
     Victim("a false scheduler with a certificate of another authority", _false(decoys.of_another_authority)),
     Victim("a false scheduler with a certificate for another name", _false(decoys.for_another_name)),
@@ -192,10 +203,17 @@ OWN = [
     Victim("the engine of this server", {CRASHES: partial(_lose_server, _engine_killed)}, {"freezes": _freeze_engine}),
     Victim(
         "this server",
-        {_REPLACED: partial(_lose_server, _pod_deleted)},
-        {"is cut off from the schedulers": partial(_cut, both_ways=True)},
+        {_REPLACED: partial(_lose_server, _pod_deleted), _CUT_OFF: partial(_cut, seconds=_LONGEST_S, both_ways=True)},
+        {_CUT_OFF: partial(_cut, both_ways=True)},
     ),
     Victim("the way to this server", troubles={"is cut": partial(_cut, both_ways=False)}),
     Victim("a new server", {"joins": _add_server}),
-    Victim("the DNS server", troubles={"knows no name": _empty_dns}),
+    Victim(
+        "the DNS server",
+        {
+            "is stopped": lambda world: stop_all(world, DNS, _LONGEST_S),
+            "forgets every name": _empty_dns,
+            "is as before": announced.restore_dns,
+        },
+    ),
 ]

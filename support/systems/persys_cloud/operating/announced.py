@@ -9,8 +9,9 @@ from urllib.parse import urlsplit
 
 from support.clients import dns
 from support.clients.http import Answer
+from support.components.fault_injection import after_a_loss
 from support.components.workloads.workloads import Workload
-from support.systems.persys_cloud.checks import Check, count_from_now, count_from_the_end
+from support.systems.persys_cloud.checks import Check, count_from_now
 from support.systems.persys_cloud.cloud import GONE_ASTRAY, PersysCloud, cloud_of
 from support.systems.persys_cloud.operating.order_flow import ORDER
 from support.systems.persys_cloud.settings import DNS, GATEWAY, SCHEDULER
@@ -157,9 +158,9 @@ def demand_source(world: World, source: str, limit: float) -> None:
     check.within(world, limit, lambda: look_at_gateways(world, source, order).complaints(source))
 
 
-def await_dns(world: World) -> None:
+def restore_dns(world: World) -> None:
     """Ends the failure; the next limits count from the moment at which the DNS server is there again."""
-    count_from_the_end(world)
+    after_a_loss(world).end_all()
     back = Check("the DNS server as it was, ready", "The DNS server does not come back")
     back.soon(world, lambda: world.the(Workload, DNS).problems(Deadline(_ASK_S)), world.suite.limits.settle)
     count_from_now(world)

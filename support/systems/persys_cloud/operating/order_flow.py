@@ -21,6 +21,7 @@ ORDER = "/workloads/schedule"
 # Every order becomes a container, and a machine starts only a few in a second. So one is new each second and is sent
 # twenty times: that shows to a twentieth of a second when orders are taken, and that none is carried out twice.
 _RATE = 20
+_NEEDED, _IN_RELEASE = 60, 1500  # accepted before and after a failure: three seconds; requests, as promised
 _NEW = 130  # orders, which two servers have room for; then the first ones are sent again
 # Requests a second, fifty in all, and the seconds for which one on a slow line is on its way.
 _ON_NEW, _ON_KEPT, _ON_SLOW, _SENDING_S = 20.0, 25.0, 5.0, 1.0
@@ -74,7 +75,7 @@ def _order(cloud: PersysCloud) -> Traffic:
         tls=way.tls,
     )
     run = cloud.observer.start(ProbePlan([probe], LONGEST_S))
-    return Orders(run, "", probe.name, titles=_TITLES, written="orders", ids=ids)
+    return Orders(run, "", probe.name, titles=_TITLES, written="orders", ids=ids, needed=_NEEDED, needed_writes=_NEEDED)
 
 
 def _use(cloud: PersysCloud) -> Traffic:
@@ -85,7 +86,8 @@ def _use(cloud: PersysCloud) -> Traffic:
         HttpProbe("kept", _ON_KEPT, page, expect_fields=shown, tls=way.tls, kept=True),
         HttpProbe("slow", _ON_SLOW, [way.base + ORDER], method="POST", json=body, sending_s=_SENDING_S, tls=way.tls),
     ]
-    return Traffic(cloud.observer.start(ProbePlan(probes, LONGEST_S)), "", probes[0].name, titles=_TITLES)
+    run = cloud.observer.start(ProbePlan(probes, LONGEST_S))
+    return Traffic(run, "", probes[0].name, titles=_TITLES, needed=_NEEDED, needed_in_release=_IN_RELEASE)
 
 
 DOING: Mapping[str, Callable[[PersysCloud], Traffic]] = {

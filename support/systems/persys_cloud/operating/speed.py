@@ -26,6 +26,7 @@ _MINUTE_S = 60
 _TOGETHER = 5  # orders that the observer is given at once, each with its moment
 _AHEAD_S = 1.0  # seconds in which the first of them reaches the observer
 _RATE, _LONGEST_S = 3.0, 12.0  # requests a second to each page; seconds for one, so that a late answer is seen as such
+_SMALL = {"cpu_usage": 0.02, "memory_usage": 16}  # so that the scenarios beside it find room
 _UNDER_LOAD = "under load"
 
 
@@ -42,6 +43,8 @@ def order_steadily(world: World, first: int, each_minute: int, seconds: float) -
     cloud = cloud_of(world)
     number = first + round(each_minute * seconds / _MINUTE_S)
     orders, begun = [kind(cloud) for kind in islice(cycle(kinds.EVERY_KIND), number)], cloud.now()
+    for order in orders:
+        order.body["resources"] = _SMALL
     ordering.send(cloud, orders[:first])
     later, start = orders[first:], cloud.now() + _AHEAD_S
     planned = [

@@ -49,7 +49,7 @@ MISTAKES: Mapping[str, tuple[str, Callable[[Body], object]]] = {
 }
 # Paths, addresses, and what a program prints when it fails.
 _INSIDE = re.compile(r"://|\d+\.\d+\.\d+\.\d+|(?<!\w)/\w+/|\.py\b|Traceback|\w(?:Error|Exception)\b")
-_GOOD, _FAULTY, _BEFORE_S = 5.0, 20.0, 10.0  # requests a second, as promised; seconds without the faulty ones
+_GOOD, _FAULTY, _BEFORE_S = 5.0, 20.0, 4.0  # requests a second, as promised; seconds without the faulty ones
 _SLOWER, _UNFELT_S = 1.5, 0.05  # by so many times the good ones may be slower, and by seconds that nobody feels
 _NAMED = Check("the field, and nothing of the platform's inside", "A refusal does not say where the mistake is")
 _UNDISTURBED = Check("every good request answered, as quickly as before", "Faulty orders disturb other customers")
