@@ -39,10 +39,10 @@ def figures_have_been_read(context: BehaveContext) -> None:
     counts.read_before(context.world)
 
 
-@when("customers order {first:Count} workloads of all kinds at once, then {rate:Count} a minute for {span:Duration}")
-def customers_order_steadily(context: BehaveContext, first: int, rate: int, span: Duration) -> None:
+@when("customers order {rate:Count} workloads of all kinds a minute for {span:Duration}")
+def customers_order_steadily(context: BehaveContext, rate: int, span: Duration) -> None:
     """Single containers, compose files and repositories in turn, each at its planned time."""
-    context.world.things.put(speed.order_steadily(context.world, first, rate, span))
+    context.world.things.put(speed.order_steadily(context.world, rate, span))
 
 
 @when("customers make {number:Count} requests to all pages of the gateway")

@@ -21,7 +21,6 @@ from support.waiting import Deadline, Unknown
 from support.world import World
 
 # Requests without which nothing is said.
-_DURING_FAULT = 150  # while something lasts: 15 seconds, the shortest such fault, at the slowest pace
 _DURING_GROWTH = 1000  # a tenth of a percent of them is one
 _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many were served
 _SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it
@@ -93,7 +92,7 @@ def _during(incident: Incident) -> Served:
     if journal.interrupted:
         raise Unknown(f"the customers were interrupted: {journal.end_reason}")
     causes = taken_out(incident).complaints() if isinstance(incident, MasterFailover) else ()
-    return _served(traffic, attempts, incident.fault, _DURING_FAULT, causes)
+    return _served(traffic, attempts, incident.fault, traffic.needed_in_failure, causes)
 
 
 def _since_taken(world: World, taken: Taken) -> Served:

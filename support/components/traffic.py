@@ -52,6 +52,7 @@ class Traffic:
     needed: int = NEEDED  # confirmed attempts before and after a fault without which nothing is said
     beside: Sequence[str] = ()  # probes of the same pace as the leading one: a verdict is about the worst of them
     needed_writes: int = NEEDED  # the same of what they write, where only some of them do
+    needed_in_failure: int = 150  # the same of requests from a fault on: 15 seconds at the slowest pace
     needed_in_release: int = IN_RELEASE  # the same of requests while instances are replaced
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault

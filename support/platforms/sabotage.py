@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import yaml
@@ -33,7 +33,7 @@ class Sabotage:
     named_cause: str = ""
     origin: str = ""
     steps: tuple[Object, ...] = ()
-    restart: tuple[str, ...] = ()
+    restart: tuple[str, ...] = ()  # who reads it at start; of a switch everybody, unless somebody is named
     strains: str = ""  # what it takes to its limits: two that strain the same are too much together
     profile: str = ""  # a file of this project by which it is proved; empty: the profile of the system
     spoils_data: bool = False  # whether what it does stays in stored data: the system is then delivered anew
@@ -52,6 +52,8 @@ def _set_by(sabotage: Sabotage) -> Iterator[tuple[str, ...]]:
         match step:
             case {"patch": {"kind": kind, "name": name, "body": body}}:
                 yield from _places(body, (kind, name))
+            case {"settings": settings}:
+                yield from _places(settings, ("settings",))
             case {"database_config": settings}:
                 yield from _places(settings, ("database_config",))
 
@@ -94,6 +96,7 @@ class Saboteur:
     system: System
     platform: Platform
     steps: Steps
+    _before: Object = field(default_factory=dict)  # the settings that it has changed, as they were
 
     def _kubectl(self, *arguments: str, stdin: str | None = None, within: float = 60) -> str:
         return kubectl.run(
@@ -121,7 +124,7 @@ class Saboteur:
     def _restart(self, sabotage: Sabotage) -> None:
         """Restart the workloads that read the changed setting only at start."""
         switched = any("switch" in step for step in sabotage.steps)
-        named = [*sabotage.restart, *(self.system.delivery["switches"]["read_by"] if switched else ())]
+        named = sabotage.restart or (self.system.delivery["switches"]["read_by"] if switched else ())
         restart = [self.system.called(workload) for workload in named]
         for workload in restart:
             self._kubectl("rollout", "restart", workload.lower())
@@ -149,9 +152,11 @@ class Saboteur:
     def _step(self, step: Object) -> None:
         match step:
             case {"switch": word}:
-                place = self.system.delivery["switches"]
-                body = {"data": {place.get("setting", SWITCHES): word}}
-                self._patch({"kind": "configmap", "name": place["configmap"], "body": body})
+                self._set({self.system.delivery["switches"].get("setting", SWITCHES): word})
+            case {"settings": settings}:
+                delivered = self._data(self.system.delivery["switches"]["configmap"])
+                self._before.update({name: delivered.get(name) for name in settings.keys() - self._before.keys()})
+                self._set(settings)
             case {"patch": patch}:
                 self._patch(patch)
             case {"delete": {"kind": kind, "name": name}}:
@@ -173,6 +178,14 @@ class Saboteur:
         where = ["-c", container, self.system.called(workload).lower()]
         bounded = ["timeout", f"{SCRIPT_S:.0f}", *command.split()]  # it would go on when kubectl has given up
         self._kubectl("exec", "-i", *where, "--", *bounded, stdin=stdin, within=SCRIPT_S + 10)
+
+    def _set(self, settings: Object) -> None:
+        """In the ConfigMap that has the switches, too; None removes one."""
+        name = self.system.delivery["switches"]["configmap"]
+        self._patch({"kind": "configmap", "name": name, "body": {"data": settings}})
+
+    def _data(self, configmap: str) -> Object:
+        return dict(json.loads(self._kubectl("get", "configmap", self.system.called(configmap), "-o", "json"))["data"])
 
     def _patch(self, patch: Object) -> None:
         kind, name = patch.get("type", "merge"), self.system.called(patch["name"])
@@ -197,14 +210,20 @@ class Saboteur:
 
     @staticmethod
     def _is_setting(sabotage: Sabotage) -> bool:
-        """Whether the change has an opposite: a switch is turned off, a database setting gets its first value."""
-        opposites = {"switch", "database_config", "scale"}
+        """Whether the change has an opposite: a switch is turned off, a setting gets its first value."""
+        opposites = {"switch", "settings", "database_config", "scale"}
         return bool(sabotage.steps) and not sabotage.overlays and all(opposites & set(step) for step in sabotage.steps)
 
     def _put_back(self, sabotage: Sabotage) -> bool:
         try:
-            for step in (step for step in sabotage.steps if "scale" not in step):  # sizes are back already
-                self._step({"switch": ""} if "switch" in step else {"database_config": self._first_values(step)})
+            for step in sabotage.steps:  # sizes are back already
+                match step:
+                    case {"switch": _}:
+                        self._step({"switch": ""})
+                    case {"settings": _}:
+                        self._set(self._before)
+                    case {"database_config": _}:
+                        self._step({"database_config": self._first_values(step)})
             self._restart(sabotage)
         except CommandFailed as failed:
             self.steps.say(f"{sabotage.id} cannot be taken back piece by piece ({failed})")
@@ -214,8 +233,7 @@ class Saboteur:
     def _first_values(self, step: Object) -> Object:
         """The database settings of a step as they are delivered; None removes one that is not delivered."""
         name, key = self.system.delivery["patroni"]["delivered"].split("/")
-        settings = json.loads(self._kubectl("get", "configmap", self.system.called(name), "-o", "json"))["data"]
-        delivered = yaml.safe_load(settings[key])["bootstrap"]["dcs"]
+        delivered = yaml.safe_load(self._data(name)[key])["bootstrap"]["dcs"]
         return _opposite(step["database_config"], delivered)
 
 

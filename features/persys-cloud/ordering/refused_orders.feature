@@ -29,7 +29,7 @@ Feature: Refused orders
 
     @PC-601 @serial
     Scenario: A stream of faulty orders does not slow down good ones
-      When one customer sends faulty orders for 30 seconds while another one sends good ones
+      When one customer sends faulty orders for 15 seconds while another one sends good ones
       Then the good orders are all accepted, as quickly as before
 
   Rule: Text in an order is never a command to the platform

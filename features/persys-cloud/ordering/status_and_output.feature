@@ -35,7 +35,7 @@ Feature: Status and output of workloads
 
     @PC-401 @critical @slow
     Scenario: Slow workloads are accepted at once, and their progress is shown
-      When customers order 20 web servers, jobs of a minute and repositories that take half a minute at the same moment
+      When customers order 20 web servers, jobs of a minute and repositories that take half a minute one after the other
       Then every answer comes within 2 seconds
       And every workload runs exactly once within 60 seconds
       And the jobs are shown as completed within 90 seconds

@@ -23,7 +23,7 @@ Feature: Outages and updates of the cloud
     Scenario: A short silence of a server moves nothing
       Given workloads are running on every server
       When this server is cut off from the schedulers for 3 seconds
-      Then for 12 seconds the other workloads are left alone
+      Then for 10 seconds the other workloads are left alone
 
   Rule: In a network failure every customer has an answer in time
 

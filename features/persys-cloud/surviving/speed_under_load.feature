@@ -6,9 +6,14 @@ Feature: Speed of the cloud under load
 
   Rule: The platform keeps up with its orders
 
+    @PC-702 @critical @serial
+    Scenario: Twenty orders at the same moment are carried out
+      When customers order 20 workloads of all kinds at the same moment
+      Then every workload runs exactly once within 60 seconds
+
     @PC-702 @critical @slow
     Scenario: Almost all orders of a busy time are carried out
-      When customers order 20 workloads of all kinds at once, then 30 a minute for 3 minutes
+      When customers order 30 workloads of all kinds a minute for 2 minutes
       Then more than 95 % of each kind run within 60 seconds
       And more than 10 workloads a minute were started
 

@@ -71,7 +71,7 @@ class PersysCloud(Installation):
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting, ready_page = "SERVICE_VERSION", "/readyz"
-    calm_s = 2.0  # one round of service discovery, of heartbeats and of repairs
+    calm_s = 0.5  # two looks: the removal of the scenario's workloads follows, which takes seconds and needs every part
 
     def __init__(self, world: World) -> None:
         super().__init__(world)

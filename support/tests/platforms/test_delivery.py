@@ -220,6 +220,15 @@ def test_a_switch_is_turned_off_again(asked: FakeKubectl, saboteur: sabotage.Sab
     assert not any("delete namespace" in words for words in asked.asked)
 
 
+def test_a_setting_gets_the_value_that_it_had(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    changed = _broken("live", {"settings": {"UNKNOWN_BEFORE": "1"}})
+    saboteur.apply(changed)
+    saboteur.remove(changed)
+    patches = [words.partition("--patch=")[2] for words in asked.asked if " patch " in words]
+    assert patches == ['{"data": {"UNKNOWN_BEFORE": "1"}}', '{"data": {"UNKNOWN_BEFORE": null}}']
+    assert not any("delete namespace" in words for words in asked.asked)
+
+
 def test_a_database_setting_gets_the_value_that_was_delivered(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     assert saboteur._first_values({"database_config": {"ttl": 80, "pause": True}}) == {"ttl": 20, "pause": None}
     deep = {"postgresql": {"parameters": {"synchronous_commit": "local"}}}

@@ -1,5 +1,5 @@
-# Every deliberate breakage of the cloud, one change each. Taken back by delivering it anew.
-#   kind     live: applied to what runs | switch: a word in SABOTAGE of persys-cloud-settings, all three programs restarted
+# Every deliberate breakage of the cloud, one change each.
+#   kind     live: applied to what runs | switch: a word in SABOTAGE of persys-cloud-settings
 #   steps    what is done, in order
 #   restart  workloads that read the changed setting only at start
 #   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
@@ -22,7 +22,7 @@
   must_fail: [PC-105, PC-205]
   named_cause: "A registration with no signature was accepted"
   origin: defect known in the real system
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {REGISTRATION_CHECKS: "off"}}}}]
+  steps: [{settings: {REGISTRATION_CHECKS: "off"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-04
   kind: switch
@@ -31,6 +31,7 @@
   named_cause: "Running was shown before any container ran"
   origin: defect known in the real system
   steps: [{switch: running-at-acceptance}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-05
   kind: switch
   change: "drop-every-fifth: every fifth accepted order is neither handed over nor looked at again"
@@ -38,6 +39,7 @@
   named_cause: "an accepted order was never carried out"
   origin: general
   steps: [{switch: drop-every-fifth}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-06
   kind: switch
   change: "ignore-details: variables, ports, volumes and limits are not given to the engine"
@@ -45,6 +47,7 @@
   named_cause: "the container lacks what was ordered"
   origin: defect known in the real system
   steps: [{switch: ignore-details}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-07
   kind: switch
   change: "status-words: a healthy container is recorded as Unknown and counted as a failed repair"
@@ -52,13 +55,14 @@
   named_cause: "a healthy container is reported as Unknown"
   origin: defect known in the real system
   steps: [{switch: status-words}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-08
   kind: live
   change: "COORDINATION=off: no leader, and records are written a moment late, without looking whether they have changed"
   must_fail: [PC-117, PC-305, PC-652]
   named_cause: "two schedulers lead at the same time"
   origin: defect known in the real system
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {COORDINATION: "off"}}}}]
+  steps: [{settings: {COORDINATION: "off"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-09
   kind: switch
@@ -67,6 +71,7 @@
   named_cause: "the container of a removed workload is still on"
   origin: defect known in the real system
   steps: [{switch: delete-record-only}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-10
   kind: switch
   change: "git-not-cloned: orders from a repository are accepted and then dropped"
@@ -74,13 +79,14 @@
   named_cause: "the repository was never fetched"
   origin: defect known in the real system
   steps: [{switch: git-not-cloned}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-11
   kind: live
   change: "GATEWAY_CLIENT_CERT=optional"
   must_fail: [PC-201]
   named_cause: "An order at the gateway with no certificate was accepted"
   origin: general
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {GATEWAY_CLIENT_CERT: "optional"}}}}]
+  steps: [{settings: {GATEWAY_CLIENT_CERT: "optional"}}]
   restart: [Deployment/api-gateway]
 - id: PC-S-12
   kind: live
@@ -88,7 +94,7 @@
   must_fail: [PC-202]
   named_cause: "a request was sent to a scheduler that could not prove who it is"
   origin: general
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PROW_TLS_VERIFY: "off"}}}}]
+  steps: [{settings: {PROW_TLS_VERIFY: "off"}}]
   restart: [Deployment/api-gateway]
 - id: PC-S-13
   kind: live
@@ -96,7 +102,7 @@
   must_fail: [PC-203]
   named_cause: "An order past the gateway with the certificate of a customer was accepted"
   origin: general
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PROW_CLIENT_CERT: "optional"}}}}]
+  steps: [{settings: {PROW_CLIENT_CERT: "optional"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-14
   kind: switch
@@ -105,13 +111,14 @@
   named_cause: "A command with the signature of another page was accepted"
   origin: defect known in the real system
   steps: [{switch: sign-body-only}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-15
   kind: live
   change: "REPLAY_CHECK=off: neither age nor repetition of a command is checked"
   must_fail: [PC-206]
   named_cause: "A command that was sent before was accepted"
   origin: defect known in the real system
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {REPLAY_CHECK: "off"}}}}]
+  steps: [{settings: {REPLAY_CHECK: "off"}}]
   restart: [Deployment/prow-scheduler, StatefulSet/persys-agent]
 - id: PC-S-17
   kind: switch
@@ -120,6 +127,7 @@
   named_cause: "password found in the log"
   origin: defect known in the real system
   steps: [{switch: careless-log}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-18
   kind: switch
   change: "state-not-stored: the state of a sign-in is not saved"
@@ -127,6 +135,7 @@
   named_cause: "somebody who comes back from GitHub is refused"
   origin: defect known in the real system
   steps: [{switch: state-not-stored}]
+  restart: [Deployment/api-gateway]
 - id: PC-S-19
   kind: switch
   change: "trust-anyone: neither the state of a sign-in nor the signature of a token is checked"
@@ -134,6 +143,7 @@
   named_cause: "A forged sign-in with an unknown state was accepted"
   origin: defect known in the real system
   steps: [{switch: trust-anyone}]
+  restart: [Deployment/api-gateway]
 - id: PC-S-22
   kind: switch
   change: "announce-forever: the entry of a scheduler does not expire and is not withdrawn"
@@ -141,6 +151,7 @@
   named_cause: "a scheduler that is gone is still listed"
   origin: defect known in the real system
   steps: [{switch: announce-forever}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-23
   kind: switch
   change: "first-address-only: the gateway keeps to the first address that it ever found"
@@ -148,13 +159,14 @@
   named_cause: "the gateway goes on calling a scheduler that is gone"
   origin: defect known in the real system
   steps: [{switch: first-address-only}]
+  restart: [Deployment/api-gateway]
 - id: PC-S-24
   kind: live
   change: "DISPATCH=inline: the order is answered when the work is done, and called failed after the agent's time-out"
   must_fail: [PC-401]
   named_cause: "the customer had to wait"
   origin: defect known in the real system
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {DISPATCH: "inline"}}}}]
+  steps: [{settings: {DISPATCH: "inline"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-25
   kind: switch
@@ -163,13 +175,14 @@
   named_cause: "the record grows with what a workload prints"
   origin: defect known in the real system
   steps: [{switch: keep-output}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-27
   kind: live
   change: "RETRY_POLICY=endless: neither pause nor limit"
   must_fail: [PC-505]
   named_cause: "a hopeless workload is tried again and again"
   origin: defect known in the real system
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {RETRY_POLICY: "endless"}}}}]
+  steps: [{settings: {RETRY_POLICY: "endless"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-28
   kind: live
@@ -177,7 +190,7 @@
   must_fail: [PC-501, PC-508]
   named_cause: "the loss was noticed, but nothing was repaired"
   origin: defect known in the real system
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {REPAIR: "log-only"}}}}]
+  steps: [{settings: {REPAIR: "log-only"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-29
   kind: switch
@@ -186,6 +199,7 @@
   named_cause: "a stopped or finished workload was started again"
   origin: defect known in the real system
   steps: [{switch: ignore-desired-state}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-30
   kind: switch
   change: "clean-start: an agent that starts removes every container it finds"
@@ -193,6 +207,7 @@
   named_cause: "the container of somebody else was stopped or removed"
   origin: defect known in the real system
   steps: [{switch: clean-start}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-32
   kind: switch
   change: "validate-late: an order is stored before it is checked, and a fault is answered with the text of the exception"
@@ -200,6 +215,7 @@
   named_cause: "a refused request left a record"
   origin: defect known in the real system
   steps: [{switch: validate-late}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-33
   kind: switch
   change: "git-by-shell: the command that clones a repository is one text given to a shell"
@@ -207,6 +223,7 @@
   named_cause: "text from an order has made a file"
   origin: defect known in the real system
   steps: [{switch: git-by-shell}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-34
   kind: switch
   change: "refusal-marks-unhealthy: a scheduler that refuses a request is not used for 15 s"
@@ -214,6 +231,7 @@
   named_cause: "the schedulers were taken out of service"
   origin: defect known in the real system
   steps: [{switch: refusal-marks-unhealthy}]
+  restart: [Deployment/api-gateway]
 - id: PC-S-36
   kind: switch
   change: "ack-before-store: an order is answered first and stored afterwards, errors ignored"
@@ -221,6 +239,7 @@
   named_cause: "an accepted order was lost"
   origin: general
   steps: [{switch: ack-before-store}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-38
   kind: switch
   change: "name-fragment: containers are found by a part of their name"
@@ -228,6 +247,7 @@
   named_cause: "the container of somebody else was stopped or removed"
   origin: general
   steps: [{switch: name-fragment}]
+  restart: [StatefulSet/persys-agent]
 - id: PC-S-40
   kind: switch
   change: "slow-fiftieth: every fiftieth request to the gateway waits 6 s"
@@ -235,6 +255,7 @@
   named_cause: "failed or took longer than 5 s"
   origin: general
   steps: [{switch: slow-fiftieth}]
+  restart: [Deployment/api-gateway]
 - id: PC-S-42
   kind: switch
   change: "ids-in-figures: order and repair figures carry the workload's id in place of their labels"
@@ -242,6 +263,7 @@
   named_cause: "every workload adds new series"
   origin: defect known in the real system
   steps: [{switch: ids-in-figures}]
+  restart: [Deployment/prow-scheduler]
 - id: PC-S-43
   kind: switch
   change: "drop-request-id: the gateway does not pass the request number on"
@@ -249,13 +271,14 @@
   named_cause: "cannot be found in the log of scheduler under its number"
   origin: general
   steps: [{switch: drop-request-id}]
+  restart: [Deployment/api-gateway]
 - id: PC-S-44
   kind: live
   change: "COREDNS_ADDR=coredns:54: nobody answers there, and the gateway gets by on the configured address"
   must_fail: [PC-303]
   named_cause: "uses the source fallback"
   origin: own
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {COREDNS_ADDR: "coredns:54"}}}}]
+  steps: [{settings: {COREDNS_ADDR: "coredns:54"}}]
   restart: [Deployment/api-gateway]
 - id: PC-S-45
   kind: live
@@ -263,7 +286,7 @@
   must_fail: [PC-509]
   named_cause: "it stays on the lost server"
   origin: own
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {FAILOVER_AFTER_S: "3600"}}}}]
+  steps: [{settings: {FAILOVER_AFTER_S: "3600"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-46
   kind: live
@@ -271,7 +294,7 @@
   must_fail: [PC-621]
   named_cause: "a customer had no answer for"
   origin: own
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PROW_DEADLINE_S: "30"}}}}]
+  steps: [{settings: {PROW_DEADLINE_S: "30"}}]
   restart: [Deployment/api-gateway]
 - id: PC-S-47
   kind: live
@@ -279,7 +302,7 @@
   must_fail: [PC-651, PC-654]
   named_cause: "by the record it is on"
   origin: own
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {PLACEMENT: "first"}}}}]
+  steps: [{settings: {PLACEMENT: "first"}}]
   restart: [Deployment/prow-scheduler]
 - id: PC-S-48
   kind: live
@@ -287,5 +310,5 @@
   must_fail: [PC-710]
   named_cause: "requests failed"
   origin: own
-  steps: [{patch: {kind: configmap, name: persys-cloud-settings, body: {data: {DRAIN_S: "0"}}}}]
+  steps: [{settings: {DRAIN_S: "0"}}]
   restart: [Deployment/api-gateway, Deployment/prow-scheduler]

@@ -75,7 +75,9 @@ def _order(cloud: PersysCloud) -> Traffic:
         tls=way.tls,
     )
     run = cloud.observer.start(ProbePlan([probe], LONGEST_S))
-    return Orders(run, "", probe.name, titles=_TITLES, written="orders", ids=ids, needed=_NEEDED, needed_writes=_NEEDED)
+    return Orders(
+        run, "", probe.name, titles=_TITLES, written="orders", ids=ids, needed=_NEEDED, needed_in_failure=_NEEDED
+    )
 
 
 def _use(cloud: PersysCloud) -> Traffic:

@@ -38,21 +38,20 @@ class Stream:
     begun: float
 
 
-def order_steadily(world: World, first: int, each_minute: int, seconds: float) -> Stream:
-    """Of every kind in turn: so many at once, and then each at its planned time."""
+def order_steadily(world: World, each_minute: int, seconds: float) -> Stream:
+    """Of every kind in turn, each at its planned time."""
     cloud = cloud_of(world)
-    number = first + round(each_minute * seconds / _MINUTE_S)
+    number = round(each_minute * seconds / _MINUTE_S)
     orders, begun = [kind(cloud) for kind in islice(cycle(kinds.EVERY_KIND), number)], cloud.now()
     for order in orders:
         order.body["resources"] = _SMALL
-    ordering.send(cloud, orders[:first])
-    later, start = orders[first:], cloud.now() + _AHEAD_S
+    start = cloud.now() + _AHEAD_S
     planned = [
         replace(cloud.gateway.to("POST", ORDER, one.body), at=start + place * _MINUTE_S / each_minute)
-        for place, one in enumerate(later)
+        for place, one in enumerate(orders)
     ]
-    for place in range(0, len(later), _TOGETHER):
-        ordering.send(cloud, later[place : place + _TOGETHER], planned[place : place + _TOGETHER])
+    for place in range(0, len(orders), _TOGETHER):
+        ordering.send(cloud, orders[place : place + _TOGETHER], planned[place : place + _TOGETHER])
     count_from_now(world)
     lengths = (one.answers[0].seconds if one in cloud.orders else None for one in orders)
     Answers.of("orders of every kind", _UNDER_LOAD, cloud.now() - begun, lengths).attach()

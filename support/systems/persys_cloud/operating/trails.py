@@ -25,7 +25,7 @@ _FORMAT = LogFormat(
     fields=("ts", "level", "service", "pod", "version", "event", "msg"),
     levels=frozenset({"DEBUG", "INFO", "WARNING", "ERROR"}),
     further_fields=lambda _, event: ("method", "path", "status", "request_id") if event == "request" else (),
-    other_lines={AGENT: re.compile(r'time="')},  # of the engine beside it
+    other_lines={AGENT: re.compile(r'time="|Trying to pull')},  # of the engine beside it
 )
 # What is told of an order that was repaired, in this order.
 _COURSE = (

@@ -127,9 +127,11 @@ KINDS: Mapping[str, Kind] = {
     "an image that does not exist": _unknown_image,
     "a program that ends at once": _ending_at_once,
 }
+EVERY_KIND: tuple[Kind, ...] = (web_server, compose_folder, repository)
 # Several of them; the first kind is taken first, then the next, and so on in turn.
 SEVERAL: Mapping[str, tuple[Kind, ...]] = {
     "web servers": (web_server,),
+    "workloads of all kinds": EVERY_KIND,
     "slow repositories": (partial(repository, seconds=20),),
     "web servers, jobs of a minute and repositories that take half a minute": (
         web_server,
@@ -138,4 +140,3 @@ SEVERAL: Mapping[str, tuple[Kind, ...]] = {
         partial(repository, seconds=30),
     ),
 }
-EVERY_KIND: tuple[Kind, ...] = (web_server, compose_folder, repository)

@@ -41,6 +41,7 @@ class Work:
     def __init__(self, settings: Agent, engine: Engine) -> None:
         self._root, self._engine = settings.compose_root, engine
         self._workers, self._clones = asyncio.Semaphore(settings.agent_workers), asyncio.Semaphore(_CLONES)
+        self._removers = asyncio.Semaphore(settings.agent_workers)  # of their own: no start waits for many removals
 
     async def run_container(self, command: Command, task: Task) -> None:
         """A single container, which is called like its workload."""
@@ -90,7 +91,7 @@ class Work:
 
     @contextlib.asynccontextmanager
     async def _worker(self, task: Task, state: str) -> AsyncIterator[None]:
-        async with self._workers:
+        async with self._removers if state == "removing" else self._workers:
             task.state = state
             yield
 
