@@ -240,7 +240,7 @@ def waits(incident: Incident) -> Waits:
     attempts = journal.attempts(incident.traffic.leading)
     before = service(attempts, journal.steady_since, incident.fault)
     meanwhile = service(attempts, incident.in_effect, ends)
-    if min(before.attempts - before.failed, meanwhile.attempts) < _DURING_FAULT:
+    if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.needed_in_failure:
         raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
     if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the others tells how long most of them waited
         return Waits(before.p50, meanwhile.p50)
