@@ -180,6 +180,11 @@ def mismatch(matcher: Matcher[T], value: T) -> str:
     return str(text)
 
 
+def steadily(seconds: float) -> Callable[[Deadline], None]:
+    """A pause between two looks that does not grow: for what is over in seconds, and where the moment matters."""
+    return lambda deadline: SYSTEM_CLOCK.sleep(deadline.left(at_most=seconds))
+
+
 def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
     pauses = [_FIRST_PAUSE]
 

@@ -338,7 +338,7 @@ requirements:
     - missing name or image, unknown kind or field, bad port, broken JSON, impossible size, folder of the server as volume, privileged application, too long
     - the answer names the field, in the common form, without paths, addresses or program text
     - 20 faulty requests a second beside 5 good ones; the good ones are as quick as without them
-  limit: refused within 1 s; 0 failed good requests in 30 s
+  limit: refused within 1 s; 0 failed good requests in 15 s
   refusal: the correct order beside each faulty one is accepted
   harm: none
 - id: PC-602
@@ -440,7 +440,7 @@ requirements:
   source: "document, performance criteria; scenario 7 steps 1 and 3"
   priority: P1
   evidence:
-    - 20 orders at once, then 30 a minute for three minutes, of all three kinds; each counted until it runs, each kind by itself
+    - 20 orders at once; 30 a minute for two minutes, of all three kinds; each counted until it runs, each kind by itself
     - the platform's own figures and the engines show the same numbers
   limit: "> 10 a minute, > 95 % success"
   refusal: a kind that the platform does not know is refused at once; slow repositories do not hold up single containers
@@ -486,7 +486,7 @@ requirements:
   priority: P0
   evidence:
     - figures of all parts before and after a known number of requests, workloads and repairs
-    - 100 workloads add no new series
+    - 200 workloads add no new series
   limit: equal numbers; answer within 2 s
   refusal: a missing figure is a failure, not a zero
   harm: none

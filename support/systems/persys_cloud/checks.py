@@ -9,9 +9,10 @@ from datetime import datetime
 from support.components.incident import Incident, end_failures
 from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
-from support.waiting import SYSTEM_CLOCK, throughout
+from support.waiting import SYSTEM_CLOCK, steadily, throughout
 from support.world import World
 
+_PAUSE = steadily(0.4)  # seconds: the platform itself looks every second
 _EVERY_S = 1.0  # seconds between two looks at what must stay as it is
 
 
@@ -38,12 +39,12 @@ class Check:
         since = world.things.find(Since)
         left = max(0.0, limit - (SYSTEM_CLOCK.now() - since.at)) if since else float(limit)
         matcher = _none(f"{self.promise}, within {limit:g} s")
-        world.eventually(lambda _: list(look()), matcher, left, self.broken, lasting=lasting)
+        world.eventually(lambda _: list(look()), matcher, left, self.broken, lasting=lasting, pause=_PAUSE)
 
     def soon(self, world: World, look: Callable[[], Iterable[str]], patience: float = 0.0) -> None:
         """The same where no time is promised: from now on, as long as the machinery may take."""
-        matcher = _none(self.promise)
-        world.eventually(lambda _: list(look()), matcher, world.suite.limits.at_rest + patience, self.broken)
+        matcher, within = _none(self.promise), world.suite.limits.at_rest + patience
+        world.eventually(lambda _: list(look()), matcher, within, self.broken, pause=_PAUSE)
 
     def during(self, span: float, look: Callable[[], Iterable[str]]) -> None:
         """Raises Broken at the first complaint of so many seconds."""

@@ -309,9 +309,9 @@ Feature: Sentences about the cloud can fail
       | well   |
       | broken |
 
-  Scenario Outline: The source after a failure
+  Scenario Outline: A gateway that calls a scheduler that is gone
     Given a shop whose "source after a failure" is "<state>"
-    Then every gateway uses the announced schedulers within 7 seconds after the DNS server is back
+    Then every gateway uses the announced schedulers within 7 seconds
 
     Examples:
       | state  |
