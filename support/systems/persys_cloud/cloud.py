@@ -53,6 +53,7 @@ class Order:
     hit: bool = False  # whether something was done to it on purpose
     restarted: bool = False  # whether the customer has started it again
     stored_at: int = 0  # a revision at which it had a record, once it was removed
+    first_on: str = ""  # the server that its record named at the first look
     answers: list[Answer] = field(default_factory=list)
 
     @property
@@ -62,8 +63,8 @@ class Order:
 
     @property
     def server(self) -> str:
-        """Where the first answer has placed it."""
-        return str(self.answers[0].told("nodeId") or "")
+        """Where the first answer has placed it; where that names no server, the first record."""
+        return str(self.answers[0].told("nodeId") or self.first_on)
 
 
 class PersysCloud(Installation):

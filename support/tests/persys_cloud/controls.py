@@ -129,12 +129,11 @@ CONTROLS: dict[str, Control] = {
         "announced.look_at_list", LISTED, replace(LISTED, named={**LISTED.named, "s0": "10.0.0.9:8085"})
     ),
     "source of a gateway": looked_at("announced.look_at_gateways", in_use(), in_use("fallback"), **_NO_ORDER),
-    "source after a failure": looked_at(
+    "source that is gone": looked_at(
         "announced.look_at_gateways",
         in_use(),
         in_use(address="10.0.0.9:8085"),
         **_NO_ORDER,
-        **{"announced.await_dns": None},
     ),
     "leading scheduler": looked_at("leading.look", [_LEADS, _LEADS], [_LEADS, Leaders(["s1", "s2"], "s1")]),
     "next leading scheduler": looked_at("leading.look", [_LEADS], [Leaders([], "s0")]),

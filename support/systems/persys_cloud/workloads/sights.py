@@ -43,6 +43,8 @@ def read(cloud: PersysCloud, orders: Sequence[Order]) -> list[Sight]:
     """These workloads now. Raises Unknown when a witness does not answer."""
     shown = {one["id"]: one["status"] for one in cloud.shown("/workloads", "workloads")}
     records, containers = cloud.records.read(WORKLOADS + cloud.prefix), cloud.engines.containers(cloud.prefix)
+    for order in orders:
+        order.first_on = order.first_on or records.get(order.id, {}).get("nodeId", "")
     servers = {one.workload: one.server for one in containers if one.running}
     wrong = wrong_pages(
         cloud, [(one, records.get(one.id, {}).get("nodeId", "")) for one in orders if one.id in servers]

@@ -310,7 +310,7 @@ Feature: Sentences about the cloud can fail
       | broken |
 
   Scenario Outline: A gateway that calls a scheduler that is gone
-    Given a shop whose "source after a failure" is "<state>"
+    Given a shop whose "source that is gone" is "<state>"
     Then every gateway uses the announced schedulers within 7 seconds
 
     Examples:
