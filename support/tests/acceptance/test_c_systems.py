@@ -99,10 +99,18 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
         assert re.search(told, smoke.text, re.MULTILINE), smoke.text
 
 
-# The category that features/README.md names, and calls over gRPC that are disturbed; `pytest -m whole` takes all.
+# The selections that features/README.md names, and calls over gRPC that are disturbed; `pytest -m whole` takes all.
 @pytest.mark.usefixtures("_all_systems")
-@pytest.mark.parametrize("selection", ["@svetu.smoke", "@SV-609", pytest.param("not @wip", marks=pytest.mark.whole)])
-def test_the_marketplace_keeps_its_promises(run: Run, selection: str) -> None:
-    ran = run(HOLDFAST, "test", "--profile", "svetu", "--tags", selection)
+@pytest.mark.parametrize(
+    ("profile", "selection"),
+    [
+        ("svetu", "@svetu.smoke"),
+        ("svetu", "@SV-609"),
+        ("persys-cloud", "@persys-cloud.basic-workflow"),
+        *(pytest.param(name, "not @wip", marks=pytest.mark.whole) for name in ("svetu", "persys-cloud")),
+    ],
+)
+def test_a_system_keeps_its_promises(run: Run, profile: str, selection: str) -> None:
+    ran = run(HOLDFAST, "test", "--profile", profile, "--tags", selection)
     assert ran.code == 0, ran.text
     assert re.search(r"\b([1-9]\d*) of \1 (checks are|check is) green", ran.text), ran.text
