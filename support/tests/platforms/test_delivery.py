@@ -134,7 +134,7 @@ class FakeKubectl:
         if "get deployments,statefulsets" in words:
             return json.dumps({"items": self.workloads})
         settings = {"data": {"bootstrap.yml": "bootstrap: {dcs: {ttl: 20}}"}}
-        return json.dumps(settings) if "configmap postgres-config" in words else '{"items": []}'
+        return json.dumps(settings) if "get configmap " in words else '{"items": []}'
 
 
 @pytest.fixture

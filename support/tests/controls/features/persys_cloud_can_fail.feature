@@ -309,7 +309,7 @@ Feature: Sentences about the cloud can fail
       | well   |
       | broken |
 
-  Scenario Outline: A gateway that calls a scheduler that is gone
+  Scenario Outline: The source that is gone
     Given a shop whose "source that is gone" is "<state>"
     Then every gateway uses the announced schedulers within 7 seconds
 
