@@ -134,7 +134,7 @@ class FakeKubectl:
         if "get deployments,statefulsets" in words:
             return json.dumps({"items": self.workloads})
         settings = {"data": {"bootstrap.yml": "bootstrap: {dcs: {ttl: 20}}"}}
-        return json.dumps(settings) if "configmap postgres-config" in words else '{"items": []}'
+        return json.dumps(settings) if "get configmap " in words else '{"items": []}'
 
 
 @pytest.fixture
@@ -217,6 +217,15 @@ def test_the_mark_is_set_before_anything_is_broken(asked: FakeKubectl, saboteur:
 def test_a_switch_is_turned_off_again(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("switch", {"switch": "keep_stock"}))
     assert any('"SHOP_SWITCH": ""' in words for words in asked.asked)
+    assert not any("delete namespace" in words for words in asked.asked)
+
+
+def test_a_setting_gets_the_value_that_it_had(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    changed = _broken("live", {"settings": {"UNKNOWN_BEFORE": "1"}})
+    saboteur.apply(changed)
+    saboteur.remove(changed)
+    patches = [words.partition("--patch=")[2] for words in asked.asked if " patch " in words]
+    assert patches == ['{"data": {"UNKNOWN_BEFORE": "1"}}', '{"data": {"UNKNOWN_BEFORE": null}}']
     assert not any("delete namespace" in words for words in asked.asked)
 
 

@@ -309,9 +309,9 @@ Feature: Sentences about the cloud can fail
       | well   |
       | broken |
 
-  Scenario Outline: The source after a failure
-    Given a shop whose "source after a failure" is "<state>"
-    Then every gateway uses the announced schedulers within 7 seconds after the DNS server is back
+  Scenario Outline: The source that is gone
+    Given a shop whose "source that is gone" is "<state>"
+    Then every gateway uses the announced schedulers within 7 seconds
 
     Examples:
       | state  |
