@@ -22,6 +22,7 @@ redis:
 web:
   platform: {url: "http://budapp:9082", workloads: [application]}
 fault_proxy: {routes: {simulator: 3002, cluster service: 3003, model service: 3004, usage service: 3005}}
+jobs: 4   # its scenarios mostly wait
 own:
   operator: {user: operator@example.com, secret: bud-admin/PASSWORD}
   service_token: bud-app-api-token/APP_API_TOKEN

@@ -36,7 +36,7 @@ Feature: Logging in
 
   Rule: Customers stay logged in for the promised time, and no longer
 
-    @BS-124
+    @BS-124 @slow
     Scenario: Access and session last as long as was announced
       When the customer logs in twice, and asks once to be remembered
       Then access and session end at the agreed times, give or take 2 seconds

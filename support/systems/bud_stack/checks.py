@@ -11,7 +11,7 @@ from support.components.looked_up import Requests
 from support.components.refusals import Asked, Attempt, Reason, Tried
 from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
-from support.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from support.waiting import SYSTEM_CLOCK, Deadline, Unknown, steadily
 from support.world import World
 
 Complaints = Callable[[], Sequence[str]]
@@ -22,17 +22,12 @@ ADMINISTRATOR, SERVICE, OTHER_KEY = "from an administrator", "from one of these 
 OTHER_SESSION, OTHERS, LATER = "in another session", "from other customers", "after the agreed time"
 UNUSED, FEWER = "once the model is removed", "for one user fewer"
 PROVISOS = (CORRECTED, GENUINE, OWNER, ADMINISTRATOR, SERVICE, OTHER_KEY, OTHER_SESSION, OTHERS, LATER, UNUSED, FEWER)
-_LOOK_S = 0.25  # seconds between two looks where the moment of a change matters
+often = steadily(0.25)  # seconds between two looks where the moment of a change matters
 
 
 def nothing_wrong(promise: str) -> ComplaintMatcher[Sequence[str]]:
     """Matches an empty list of complaints."""
     return without_complaints(promise, list)
-
-
-def often(deadline: Deadline) -> None:
-    """The pause between two looks that does not grow."""
-    SYSTEM_CLOCK.sleep(deadline.left(at_most=_LOOK_S))
 
 
 def left(limit: float, since: float) -> float:

@@ -21,6 +21,7 @@ from support.systems.bud_stack.work import orders
 from support.waiting import Unknown
 
 _RATE = 20.0  # requests a second of each kind, as promised
+_NEEDED: Mapping[str, Any] = {"needed": 60, "needed_writes": 60}  # served before and after a failure: three seconds
 _QUESTIONS, _LONG, _SLOW = usage.ASKING
 _PROFILES, _PROJECTS, _LOG_INS = "profiles", "projects", "log-ins"
 _TITLES = {_QUESTIONS: "questions", _PROFILES: "profile pages", _PROJECTS: "new projects", _LOG_INS: "log-ins"}
@@ -80,7 +81,7 @@ def _come(system: BudStack, probes: Sequence[ProbeSpec], ledger: str = "", **mor
     """The first of them leads; all count but those who are to be refused."""
     counted = {one.name: "all" for one in probes if one.name not in _CLOSED} if len(probes) > 1 else {}
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
-    return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=counted, written="projects", **more)
+    return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=counted, written="projects", **_NEEDED, **more)
 
 
 def _use(system: BudStack) -> Customers:

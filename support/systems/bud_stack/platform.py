@@ -69,6 +69,7 @@ class BudStack(Installation):
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
     version_setting, ready_page = "SERVICE_VERSION", "/readyz"
+    calm_s = 0.5  # two looks: the removal of what the scenario has made follows, which takes seconds
 
     def __init__(self, world: World) -> None:
         super().__init__(world)

@@ -18,13 +18,11 @@
   kind: live
   change: "slow machine: each answer 20 ms later, each start 5 s later"
   must_fail: []
-  steps:
-    - patch: {kind: configmap, name: bud-settings, body: {data: {RESPONSE_DELAY_MS: "20", START_DELAY_S: "5"}}}
+  steps: [{settings: {RESPONSE_DELAY_MS: "20", START_DELAY_S: "5"}}]
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]
 - id: BS-H-04
   kind: live
   change: "talkative: each JSON object begins with a field that nobody asked for, and the log has every detail"
   must_fail: []
-  steps:
-    - patch: {kind: configmap, name: bud-settings, body: {data: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}}
+  steps: [{settings: {EXTRA_FIELDS: "on", LOG_LEVEL: DEBUG}}]
   restart: [Deployment/budmodel, Deployment/budsim, Deployment/budmetrics, Deployment/budcluster, Deployment/budgateway, Deployment/budapp]
