@@ -73,6 +73,7 @@ def customer_wishes(context: BehaveContext, goal: str) -> None:
 
 
 @when("it is {what:Mishap} on its server")
+@when("the web server is {what:Mishap} on its server")
 def mishap_happens(context: BehaveContext, what: str) -> None:
     """At the container engine, past the platform; its port is asked all the time from then on."""
     mishaps.happen(context.world, what)
@@ -91,8 +92,9 @@ def faulty_orders_are_sent(context: BehaveContext, span: Duration) -> None:
 
 
 @then("every workload runs exactly once within {limit:Duration}")
+@then("the web server runs exactly once within {limit:Duration}")
 def every_workload_runs(context: BehaveContext, limit: Duration) -> None:
-    """One container for each service, on the server of its record and on no other, shown as running and answering."""
+    """Each that is to run (no job, nothing stopped) answers, is shown as running, and is on its own server alone."""
     sights.demand_running(context.world, limit)
 
 
@@ -104,7 +106,8 @@ def every_workload_runs_again(context: BehaveContext, limit: Duration) -> None:
 
 
 @then("it is shown as {status:Status} within {limit:Duration}")
-@then("they are shown as {status:Status} within {limit:Duration}")
+@then("the first order is shown as {status:Status} within {limit:Duration}")
+@then("the web servers are shown as {status:Status} within {limit:Duration}")
 @then("the jobs are shown as {status:Status} within {limit:Duration}")
 def status_is_shown(context: BehaveContext, status: str, limit: Duration) -> None:
     """Answer, record and engine agree; the reason of a failure names the exit code, the image or the branch."""

@@ -209,7 +209,7 @@ def _profile(options: argparse.Namespace) -> int:
 def _steps(options: argparse.Namespace) -> int:
     formatter = "support.running.step_catalogue:StepCatalogue"
     words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", "features"]
-    words += ["-D", f"about={' '.join(options.about)}"]
+    words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
     told = subprocess.run([sys.executable, "-m", "behave", *words], stdout=subprocess.PIPE, text=True, check=False)
     lines = told.stdout.splitlines(keepends=True)  # behave names its runner first, which is no step
     sys.stdout.write("".join(line for line in lines if not line.startswith("USING RUNNER")))
@@ -315,7 +315,7 @@ def _parser() -> argparse.ArgumentParser:
     profile.add_argument("action", choices=["check"], help="compare it with its cluster")
     profile.add_argument("file", metavar="FILE", help="the file of the profile, or the name of one that is delivered")
     steps = command("steps", "list the sentences for features, with an example each, and the words that fit", _steps)
-    steps.add_argument("about", nargs="*", help="only what has to do with these words, such as `database`")
+    steps.add_argument("about", nargs="*", help="only what has to do with these words, such as `database` or `svetu`")
     return parser
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from behave.formatter.steps import StepsUsageFormatter
@@ -19,7 +19,8 @@ _TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # not everything can happen to everybo
 class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
     """A formatter of `behave --dry-run` over all features; a sentence that no feature uses is said to be so.
 
-    With `-D about=WORDS` it shows only what has to do with these words.
+    With `-D about=WORDS` it shows only what has to do with these words; the name of a folder of features, such as
+    `postgres`, stands for all that is used there, too.
     """
 
     name = "steps.examples"
@@ -31,18 +32,20 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
         types: set[str] = set()
         for kind in _ORDER:
             for definition in sorted(self.step_registry.steps[kind], key=lambda one: one.pattern):
-                entry, own = self._entry(kind, definition), re.findall(r":(\w+)\}", definition.pattern)
-                if about in "\n".join([entry, *_fitting(own)]).lower():
+                used = self.step_usage_database.get(definition, [])
+                there = [step for step in used if f"features/{about}/" in step.location.filename]
+                entry, own = _entry(kind, definition, there or used), re.findall(r":(\w+)\}", definition.pattern)
+                if there or about in "\n".join([entry, *_fitting(own)]).lower():
                     self.stream.write(entry)
                     types.update(own)
         self.stream.write("\n".join(_fitting(sorted(types))) if types else f'No sentence is about "{about}".\n')
 
-    def _entry(self, kind: str, definition: Any) -> str:
-        used = self.step_usage_database.get(definition, [])
-        example = f"e.g. {kind.title()} {used[0].name}  ({used[0].location})" if used else "(no feature uses it)"
-        about = inspect.getdoc(definition.func) or ""
-        lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
-        return "\n".join([*lines, f"    {example}", "", ""])
+
+def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
+    example = f"e.g. {kind.title()} {used[0].name}  ({used[0].location})" if used else "(no feature uses it)"
+    about = inspect.getdoc(definition.func) or ""
+    lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
+    return "\n".join([*lines, f"    {example}", "", ""])
 
 
 def _fitting(types: Iterable[str]) -> Iterator[str]:

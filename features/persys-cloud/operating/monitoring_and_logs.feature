@@ -11,7 +11,7 @@ Feature: Monitoring and logs of the cloud
       Given the figures of all parts have been read
       And a web server is running
       When a customer orders something else under the same id
-      And it is killed on its server
+      And the web server is killed on its server
       Then every workload runs exactly once within 13 seconds
       And the figures have no series for single workloads
       And the figures show exactly these requests, workloads and repairs

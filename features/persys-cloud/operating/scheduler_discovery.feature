@@ -52,9 +52,11 @@ Feature: Finding the schedulers
 
     @PC-305 @PC-302 @critical @disruptive @needs.own.several_schedulers
     Scenario: A leader that wakes up again does not repair what its successor has repaired
+      The web server is stopped while the leader is frozen.
+
       Given a web server is running
       When the leading scheduler freezes for 10 seconds
-      And it is stopped on its server
+      And the web server is stopped on its server
       Then another scheduler leads within 6 seconds
       And service discovery names exactly the schedulers that work within 8 seconds
       And every workload runs exactly once within 13 seconds

@@ -30,6 +30,8 @@ Feature: Room on the servers
 
     @PC-652 @critical @serial @needs.own.reserved_capacity
     Scenario: Of many large orders at once only those are accepted that fit
+      Each order that does not fit is refused by itself. They are sent past the gateway, with an operator's certificate.
+
       When a customer sends 20 large orders at once to all schedulers, and each server has room for four
       Then no server was overbooked at any moment
       And each server has got exactly as many as it has room for

@@ -14,18 +14,18 @@ Feature: Refused orders
         | no image                         |
         | an unknown kind                  |
         | an unknown field                 |
-        | a port of the server's own       |
-        | a text that breaks off           |
+        | a port that the agent needs      |
+        | a text that ends in the middle   |
         | an impossible size               |
         | a folder of the server as volume |
-        | services with all rights         |
+        | services that demand all rights  |
         | a text that is too long          |
-      Then the correct request beside it is accepted
+      Then it is refused because it contains a mistake
       And nothing stored has changed
-      And it is refused because it contains a mistake
       And the message is clear and has no technical details
       And each refusal names the field with the mistake
       And every answer comes within 1 second
+      But the correct request beside it is accepted
 
     @PC-601 @serial
     Scenario: A stream of faulty orders does not slow down good ones

@@ -8,21 +8,23 @@ Feature: Outages and updates of the cloud
 
     @PC-509 @PC-654 @PC-401 @critical @disruptive @needs.own.several_servers
     Scenario: A silent server loses its workloads, gets no new ones, and keeps no duplicate
+      One of its workloads fits no other server, and waits. The failure ends before the last line.
+
       Given workloads are running on every server
-      When this server is cut off from the schedulers
+      When one of the servers is cut off from the schedulers
       Then this server is shown as inactive within 10 seconds
       And its workloads run on other servers within 26 seconds
       When customers order 4 web servers one after the other
       And a customer orders a workload for this server
-      Then they are shown as running within 10 seconds
-      And it is refused because no server offers what it needs
+      Then it is refused because no server offers what it needs
       And the refusal says for each server what is missing
+      But the web servers are shown as running within 10 seconds
       And every workload runs exactly once within 15 seconds after the failure has ended
 
     @PC-509 @disruptive @needs.own.several_servers
     Scenario: A short silence of a server moves nothing
       Given workloads are running on every server
-      When this server is cut off from the schedulers for 3 seconds
+      When one of the servers is cut off from the schedulers for 3 seconds
       Then for 10 seconds the other workloads are left alone
 
   Rule: In a network failure every customer has an answer in time

@@ -60,7 +60,7 @@ Feature: Self-healing workloads
     Scenario: Only the lost workload is repaired
       Given a web server is running
       And this server also has a healthy, a stopped and a finished workload, and a program of somebody else
-      When it is killed on its server
+      When the web server is killed on its server
       Then for 10 seconds the other workloads are left alone
       And every workload runs exactly once within 13 seconds
 
@@ -77,10 +77,12 @@ Feature: Self-healing workloads
 
     @PC-505
     Scenario Outline: The platform gives up on <something>
+      An image is asked for three times; anything else gets five repairs after its first attempt.
+
       When a customer orders <something>
       And another customer orders a web server
-      Then every workload runs exactly once within 10 seconds
-      And it is shown as failed within 60 seconds
+      Then the web server runs exactly once within 10 seconds
+      And the first order is shown as failed within 60 seconds
       And it was tried <attempts> times, with growing pauses
 
       Examples: What cannot be fetched

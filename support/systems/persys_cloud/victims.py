@@ -201,9 +201,10 @@ OWN = [
     Victim("the gateway", {"loses its configured address": _take_address_away}),
     Victim("the agent of this server", {CRASHES: partial(_lose_server, _agent_killed)}),
     Victim("the engine of this server", {CRASHES: partial(_lose_server, _engine_killed)}, {"freezes": _freeze_engine}),
+    Victim("this server", {_REPLACED: partial(_lose_server, _pod_deleted)}),
     Victim(
-        "this server",
-        {_REPLACED: partial(_lose_server, _pod_deleted), _CUT_OFF: partial(_cut, seconds=_LONGEST_S, both_ways=True)},
+        "one of the servers",  # which is "this server" from then on
+        {_CUT_OFF: partial(_cut, seconds=_LONGEST_S, both_ways=True)},
         {_CUT_OFF: partial(_cut, both_ways=True)},
     ),
     Victim("the way to this server", troubles={"is cut": partial(_cut, both_ways=False)}),

@@ -39,3 +39,10 @@ def test_only_what_is_about_a_word_is_told() -> None:
     assert "When a rush of customers comes for {span:Duration}" in sentences
     assert len(sentences) < 10
     assert told("zeppelin") == [['No sentence is about "zeppelin".']]
+
+
+def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
+    command = [sys.executable, "-m", "support.cli", "steps", "--profile", "persys-cloud"]
+    told = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
+    assert "Then it is refused because" in told  # which is said of every system
+    assert "features/jewelry-shop/" not in told

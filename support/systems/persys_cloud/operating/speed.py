@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from itertools import cycle, islice
 from math import ceil
 
@@ -26,7 +27,6 @@ _MINUTE_S = 60
 _TOGETHER = 5  # orders that the observer is given at once, each with its moment
 _AHEAD_S = 1.0  # seconds in which the first of them reaches the observer
 _RATE, _LONGEST_S = 3.0, 12.0  # requests a second to each page; seconds for one, so that a late answer is seen as such
-_SMALL = {"cpu_usage": 0.02, "memory_usage": 16}  # so that the scenarios beside it find room
 _UNDER_LOAD = "under load"
 
 
@@ -36,6 +36,7 @@ class Stream:
 
     orders: Sequence[Order]
     begun: float
+    ran: set[str] = field(default_factory=set)  # those that were seen to run, and have been removed since
 
 
 def order_steadily(world: World, each_minute: int, seconds: float) -> Stream:
@@ -43,19 +44,27 @@ def order_steadily(world: World, each_minute: int, seconds: float) -> Stream:
     cloud = cloud_of(world)
     number = round(each_minute * seconds / _MINUTE_S)
     orders, begun = [kind(cloud) for kind in islice(cycle(kinds.EVERY_KIND), number)], cloud.now()
-    for order in orders:
-        order.body["resources"] = _SMALL
-    start = cloud.now() + _AHEAD_S
+    stream, start = Stream(orders, begun), cloud.now() + _AHEAD_S
     planned = [
         replace(cloud.gateway.to("POST", ORDER, one.body), at=start + place * _MINUTE_S / each_minute)
         for place, one in enumerate(orders)
     ]
     for place in range(0, len(orders), _TOGETHER):
         ordering.send(cloud, orders[place : place + _TOGETHER], planned[place : place + _TOGETHER])
+        _make_room(cloud, stream)
     count_from_now(world)
     lengths = (one.answers[0].seconds if one in cloud.orders else None for one in orders)
     Answers.of("orders of every kind", _UNDER_LOAD, cloud.now() - begun, lengths).attach()
-    return Stream(orders, begun)
+    return stream
+
+
+def _make_room(cloud: PersysCloud, stream: Stream) -> None:
+    """What runs is counted and removed. All at once in the end, that would hold up the scenarios beside this one."""
+    with contextlib.suppress(Unknown):  # then they are counted later
+        sent = [one for one in cloud.orders if one.id not in stream.ran]
+        running = [seen.order.id for seen in sights.read(cloud, sent) if not sights.against(seen, RUNNING)]
+        stream.ran.update(running)
+        cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{name}") for name in running])
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +92,7 @@ def look_at_started(world: World) -> Started:
     cloud, stream, found = cloud_of(world), world.things.get(Stream), dict[str, list[str]]()
     for seen in sights.read(cloud, stream.orders):
         why = sights.against(seen, RUNNING) if seen.order in cloud.orders else [f"refused: {seen.order.answers[0]}"]
-        found.setdefault(seen.order.body["type"], []).append("; ".join(why))
+        found.setdefault(seen.order.body["type"], []).append("" if seen.order.id in stream.ran else "; ".join(why))
     return Started(found, (cloud.now() - stream.begun) / _MINUTE_S)
 
 

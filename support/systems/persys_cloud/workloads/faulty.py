@@ -40,11 +40,11 @@ MISTAKES: Mapping[str, tuple[str, Callable[[Body], object]]] = {
     "no image": ("image", lambda good: _without(good, "image")),
     "an unknown kind": ("type", lambda good: good | {"type": "virtual-machine"}),
     "an unknown field": ("colour", lambda good: good | {"colour": "red"}),
-    "a port of the server's own": ("ports", lambda good: good | {"ports": ["8080:80"]}),
-    "a text that breaks off": ("body", lambda good: json.dumps(good)[:-1]),
+    "a port that the agent needs": ("ports", lambda good: good | {"ports": ["8080:80"]}),
+    "a text that ends in the middle": ("body", lambda good: json.dumps(good)[:-1]),
     "an impossible size": ("resources", lambda good: good | {"resources": {"memory_usage": -1}}),
     "a folder of the server as volume": ("volumes", lambda good: good | {"volumes": ["/etc:/data"]}),
-    "services with all rights": ("compose", _privileged),
+    "services that demand all rights": ("compose", _privileged),
     "a text that is too long": ("body", lambda good: good | {"command": ["x" * 300_000]}),  # 256 KiB are allowed
 }
 # Paths, addresses, and what a program prints when it fails.

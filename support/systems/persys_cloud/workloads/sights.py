@@ -137,6 +137,8 @@ def _not_ended(seen: Sight, record: Record, goal: str) -> Iterator[str]:
 def look_at_running(world: World) -> list[Sight]:
     """Every workload of the scenario that is to run. Raises Unknown when there is none."""
     cloud = cloud_of(world)
+    if cloud.orders and all(one.goal != RUNNING for one in cloud.orders):
+        raise Unknown("the sentence does not fit: every workload of the scenario is a job, stopped or removed")
     return read(cloud, _some([one for one in cloud.orders if one.goal == RUNNING]))
 
 

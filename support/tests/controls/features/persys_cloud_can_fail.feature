@@ -6,6 +6,7 @@ Feature: Sentences about the cloud can fail
   Scenario Outline: The workloads that run
     Given a shop whose "workloads that run" is "<state>"
     Then every workload runs exactly once within 10 seconds
+    And the web server runs exactly once within 10 seconds
 
     Examples:
       | state  |
@@ -24,6 +25,7 @@ Feature: Sentences about the cloud can fail
   Scenario Outline: The status of a workload
     Given a shop whose "status of a workload" is "<state>"
     Then it is shown as failed within 15 seconds
+    And the first order is shown as failed within 15 seconds
 
     Examples:
       | state  |
@@ -32,7 +34,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The status of several workloads
     Given a shop whose "status of several workloads" is "<state>"
-    Then they are shown as running within 10 seconds
+    Then the web servers are shown as running within 10 seconds
 
     Examples:
       | state  |
