@@ -110,6 +110,8 @@ def _why_not(seen: Sight, status: str) -> str:
         return "the repository was never fetched"
     if status in ("Exited", "Missing"):
         return "the loss was noticed, but nothing was repaired"
+    if status == RUNNING and seen.order.hit:
+        return "the loss was not noticed"
     if status in ("Scheduled", RUNNING) and not seen.containers:
         return "an accepted order was never carried out"
     return f"{seen.running} of {seen.order.services} containers run"
