@@ -31,6 +31,7 @@ class Container:
     workload: str
     running: bool
     exit_code: int | None = None
+    ports: frozenset[int] = frozenset()  # of its server, which lead to it
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,4 +140,5 @@ class Engines:
 def _container(server: str, told: Any) -> Container:
     ended = re.match(r"Exited \((-?\d+)\)", told["Status"])
     name, workload = told["Names"][0].lstrip("/"), (told["Labels"] or {}).get(_LABEL, "")
-    return Container(server, told["Id"], name, workload, told["State"] == "running", int(ended[1]) if ended else None)
+    code, ports = int(ended[1]) if ended else None, frozenset(one.get("PublicPort") for one in told.get("Ports") or ())
+    return Container(server, told["Id"], name, workload, told["State"] == "running", code, ports)

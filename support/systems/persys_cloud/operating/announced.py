@@ -32,18 +32,22 @@ class Out:
     name: str
 
 
+class Silent(Unknown):
+    """The DNS server does not answer. Where it is promised to, that is a broken promise."""
+
+
 def entries_of(cloud: PersysCloud) -> str:
     """Where the schedulers announce themselves in the database."""
     return "/".join(["/skydns", *reversed(cloud.own.domain.split(".")), "_prow-scheduler/_tcp/"])
 
 
 def ask(cloud: PersysCloud, name: str, kind: int) -> dns.Names:
-    """What the DNS server says of a name in the domain. Raises Unknown when it does not answer."""
+    """What the DNS server says of a name in the domain. Raises Silent."""
     message = base64.b64encode(dns.question(f"{name}.{cloud.own.domain}", kind)).decode()
     place = {"host": urlsplit(cloud.plain(DNS).base).hostname, "port": cloud.own.dns_port}
     (told,) = cloud.observer.ask_several([{"kind": "udp", "message": message, **place}], 1, _ASK_S)
     if told["error"]:
-        raise Unknown(f"the DNS server does not answer: {told['error']}")
+        raise Silent(f"the DNS server does not answer: {told['error']}")
     return dns.read(base64.b64decode(told["message"]))
 
 
@@ -98,7 +102,14 @@ def look_at_list(world: World) -> Listed:
 
 def demand_listed(world: World, limit: float) -> None:
     """Raises Broken unless DNS names exactly the schedulers that work, in time."""
-    _LISTED.within(world, limit, lambda: look_at_list(world).complaints())
+
+    def complaints() -> list[str]:
+        try:
+            return list(look_at_list(world).complaints())
+        except Silent as silent:
+            return [f"{silent}; look at its Service and its instances"]
+
+    _LISTED.within(world, limit, complaints)
 
 
 @dataclass(frozen=True, slots=True)

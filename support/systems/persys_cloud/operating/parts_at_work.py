@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
@@ -51,7 +52,7 @@ class AtWork(Answers, Agreement):
 
 
 def look_up(world: World) -> AtWork:
-    """Every instance that is not leaving is asked, whatever Kubernetes says of it."""
+    """Every instance that is not leaving is asked, whatever Kubernetes says of it, and so are the addresses."""
     cloud = cloud_of(world)
     pods = [(part, pod) for part in cloud.profile.workloads for pod in cloud.parts.pods(part) if not pod.leaving]
     asked = [(pod, cloud.plain(part, pod).to("GET", cloud.profile.entry(part).health)) for part, pod in pods]
@@ -61,7 +62,11 @@ def look_up(world: World) -> AtWork:
     read = beginning_with(NODES)
     asked += [(pod, cloud.plain(part, pod).to("POST", "/v3/kv/range", read)) for part, pod in pods if part == DATABASE]
     answers = [(pod.name, one) for (pod, _), one in zip(asked, cloud.ask_all([one for _, one in asked]), strict=True)]
-    begun, named = SYSTEM_CLOCK.now(), list(announced.named(cloud))
+    for part, way in ((GATEWAY, cloud.gateway), (SCHEDULER, cloud.schedulers)):
+        answers.append((f"the {part} at its address {way.base}", cloud.ask(way.to("GET", "/workloads"))))
+    begun, named = SYSTEM_CLOCK.now(), list[str]()
+    with contextlib.suppress(announced.Silent):
+        named += announced.named(cloud)
     took, figures = SYSTEM_CLOCK.now() - begun, counts.read(cloud, PROGRAMS)
     return AtWork(
         answers,

@@ -61,7 +61,7 @@ def send(
 
 def _why_not(answer: Answer) -> str:
     waited = f"the customer had to wait {answer.seconds:.1f} s in vain: " if answer.seconds > _FELT_S else ""
-    return waited + cause_of(answer)
+    return waited + ("" if answer.status else "the gateway cannot be reached at its address: ") + cause_of(answer)
 
 
 def place(world: World, orders: Sequence[Order], at_once: int = 0, *, meant: bool = True) -> None:

@@ -17,6 +17,7 @@ from support.world import World
 STATUSES = {"running": RUNNING, "stopped": STOPPED, "completed": COMPLETED, "failed": FAILED}
 REPAIRS = 5  # that are promised before a workload is given up
 STARTED_AGAIN = "a stopped or finished workload was started again"
+_NOT_SHOWN = "does not show"
 _PAGE_S, _AT_ONCE = 2.0, 8  # seconds for a page of a workload, and so many at the same time
 _RUN = Check("each in one container for each service, on its server alone, shown as running", "A workload does not run")
 _GONE = Check("no record, no container and no volume", "Something of a workload that was removed is left")
@@ -73,7 +74,7 @@ def wrong_pages(cloud: PersysCloud, placed: Iterable[tuple[Order, str]]) -> dict
     found: dict[str, list[str]] = {}
     for (order, _, port, path, words), answer in zip(pages, cloud.ask_all(requests, _AT_ONCE, _PAGE_S), strict=True):
         if words not in answer.text:
-            what = answer.error or f'{path} does not show "{words.partition("=")[0]}"'
+            what = answer.error or f'{path} {_NOT_SHOWN} "{words.partition("=")[0]}"'
             found.setdefault(order.id, []).append(f"port {port}: {what}")
     return found
 
@@ -102,7 +103,11 @@ def _not_running(seen: Sight, record: Record) -> Iterator[str]:
     elif not seen.fetched:
         yield "the repository was never fetched"
     else:
-        yield from (f"the container lacks what was ordered: {text}" for text in seen.wrong_pages)
+        published = all(any(port in one.ports for one in seen.containers) for port, *_ in seen.order.pages)
+        for text in seen.wrong_pages:
+            cut_off = published and _NOT_SHOWN not in text
+            cause = f"it runs on {server}, but cannot be reached" if cut_off else "the container lacks what was ordered"
+            yield f"{cause}: {text}"
 
 
 def _why_not(seen: Sight, status: str) -> str:
