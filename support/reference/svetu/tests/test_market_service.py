@@ -124,10 +124,12 @@ def test_without_its_database_the_service_says_so_and_works_again_afterwards(mar
 def test_without_an_index_the_table_is_searched(market):
     """And an index that was left out for a while is complete again."""
     documents = "SELECT count(*) AS many FROM search_documents"
-    (before,) = until(lambda: market.rows("listings", documents))
+    until(market.equal)
+    until(lambda: not market.rows("listings", "SELECT 1 FROM indexing_queue"))
+    (before,) = market.rows("listings", documents)
+    market.listings.kill()  # first, or it would fill the index again as soon as it is empty
     plain = market.start("listings", LISTINGS_SEARCH_INDEX="none", RPC_PORT="0")
     until(lambda: market.rows("listings", documents)[0]["many"] == 0)
     plain.kill()
-    market.listings.kill()
     market.listings.start()
     until(lambda: market.rows("listings", documents) == [before])
