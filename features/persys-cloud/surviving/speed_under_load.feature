@@ -25,7 +25,7 @@ Feature: Speed of the cloud under load
 
   Rule: Every page of the gateway answers quickly
 
-    @PC-703 @critical
+    @PC-703 @critical @serial
     Scenario: No request takes five seconds, and hardly any takes one
       When customers make 1000 requests to all pages of the gateway
       Then 100 % of the requests to each page were answered within 5 seconds
