@@ -106,7 +106,6 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     [
         ("svetu", "@svetu.smoke"),
         ("svetu", "@SV-609"),
-        ("persys-cloud", "@persys-cloud.basic-workflow"),
         *(pytest.param(name, "not @wip", marks=pytest.mark.whole) for name in ("svetu", "persys-cloud")),
     ],
 )

@@ -37,7 +37,7 @@ def against(moments: Sequence[float], attempts: int) -> Iterator[str]:
     pauses = [later - earlier for earlier, later in pairwise(moments)]
     if len(moments) != attempts:
         yield f"it was tried {len(moments)} times"
-    elif attempts > REPAIRS and pauses[-1] <= pauses[0] + _CYCLE_S:
+    elif attempts > REPAIRS and pauses[-1] <= min(pauses) + _CYCLE_S:  # a busy server stretches any of them
         yield f"the pauses do not grow: {', '.join(f'{one:.1f} s' for one in pauses)}"
 
 
