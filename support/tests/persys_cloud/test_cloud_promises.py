@@ -26,6 +26,7 @@ from support.waiting import Unknown
 EXITED = replace(ON_A, running=False)
 PINNED = replace(ORDER, body={"id": "w", "labels": {"node": "a"}})
 MUCH = replace(JOB, body={"id": "w", "envVars": {"PRINT_LINES": "1", "PRINT_BYTES": "5000000"}})
+_SILENT = replace(RUNS, order=replace(RUNS.order, pages=[(1, "/", "words")]), wrong_pages=["port 1: refused"])
 # What must be said -> the complaints about witnesses who show it.
 SAID: dict[str, Iterable[str]] = {
     "an accepted order was lost": against(replace(RUNS, record=None), RUNNING),
@@ -35,7 +36,10 @@ SAID: dict[str, Iterable[str]] = {
     "nothing was repaired": against(replace(RUNS, record=RECORD | {"status": "Exited"}, containers=[EXITED]), RUNNING),
     "reported as Unknown": against(replace(RUNS, record=RECORD | {"status": "Unknown"}), RUNNING),
     "never fetched": against(replace(RUNS, fetched=False), RUNNING),
-    "lacks what was ordered": against(replace(RUNS, wrong_pages=["port 1: refused"]), RUNNING),
+    "lacks what was ordered": against(_SILENT, RUNNING),
+    "cannot be reached": against(
+        replace(_SILENT, containers=[replace(RUNS.containers[0], ports=frozenset({1}))]), RUNNING
+    ),
     "the customer sees nothing": against(replace(RUNS, shown=""), RUNNING),
     "although it runs": against(replace(RUNS, record=RECORD | {"status": STOPPED}), STOPPED),
     "was started again": against(replace(RUNS, record={**RECORD, "repairCount": 1}), COMPLETED),
