@@ -140,29 +140,24 @@ class Redactor:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._known: set[str] = set()
-        self._registered: re.Pattern[str] | None = None
+        self._known = frozenset[str]()
 
     def register(self, *secrets: str | bytes | None) -> None:
         """From now on these values are masked wherever they appear; values under five characters are left alone."""
         texts = (one.decode("utf-8", "surrogateescape") if isinstance(one, bytes) else one or "" for one in secrets)
         with self._lock:
             found = {form for text in texts if len(text.strip()) >= SHORTEST_SECRET for form in spellings(text)}
-            found.discard(MASK)
-            if found <= self._known:
-                return
-            self._known |= found
-            # The longest first: a secret that contains another one is masked as a whole.
-            ordered = sorted(self._known, key=lambda form: (-len(form), form))
-            self._registered = re.compile("|".join(re.escape(form) for form in ordered))
+            self._known |= found - {MASK}
 
     def redact(self, text: str) -> str:
         """The text without secrets, and such that it can be written; what cannot is seen to be missing."""
         return _HALVES.sub(UNREADABLE, self._mask(text))
 
     def _mask(self, text: str) -> str:
-        if self._registered is not None:
-            text = self._registered.sub(MASK, text)
+        # Only of those that are there: one pattern of all would take seconds to make, with every new secret again.
+        if there := [form for form in self._known if form in text]:
+            there.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
+            text = re.sub("|".join(map(re.escape, there)), MASK, text)
         for pattern, replace in _PATTERNS:
             text = pattern.sub(replace, text)
         return text

@@ -6,6 +6,7 @@ import base64
 import hashlib
 import importlib.metadata
 import io
+import json
 import zipfile
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -193,7 +194,7 @@ def _digest_of(body: Json) -> str:
 
 
 def _digest(objects: Sequence[Json]) -> str:
-    whole = yaml.safe_dump_all(objects, sort_keys=True)
+    whole = json.dumps(objects, sort_keys=True)
     return hashlib.sha256(whole.encode()).hexdigest()[:_DIGEST_LENGTH]
 
 

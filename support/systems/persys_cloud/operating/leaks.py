@@ -21,6 +21,7 @@ MEMORY, FILES, THREADS = "process_resident_memory_bytes", "process_open_fds", "p
 _TOLD = (MEMORY, "process_cpu_seconds_total", FILES, THREADS, "etcd_mvcc_db_total_size_in_bytes")
 _TOGETHER, _WARM_UP, _COMPARED = 25, 25, 50  # workloads at the same time, before anything counts, and at either end
 _PRINTED, _RUNS_S, _LINES = 200_000, 600, 2000  # bytes of each; seconds, longer than it is left; lines that are read
+_READERS = 3  # of output at the same time: each holds a whole answer in the memory of three programs
 _MORE_MEMORY = 0.2  # of what was needed after the warm-up, as promised
 # What is not at rest in a program that waits: kept connections, helper threads, and the files of an engine's own.
 _SPARE_FILES, _SPARE_THREADS, _SPARE_KILOBYTES = 8, 2, 8 * 1024
@@ -105,7 +106,8 @@ def _round(world: World, samples: list[Sample]) -> list[Order]:
 
     ordering.place(world, orders, at_once=1)
     until(lambda record: not record or record["status"] != RUNNING)
-    read = cloud.ask_all([cloud.gateway.to("GET", f"/workloads/{one.id}/logs?tail={_LINES}") for one in orders], 1)
+    pages = [cloud.gateway.to("GET", f"/workloads/{one.id}/logs?tail={_LINES}") for one in orders]
+    read = cloud.ask_all(pages, _READERS)
     samples.append(_sample(world))
     removed = cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{one.id}") for one in orders], 1)
     _STEP.now(str(one) for one in (*read, *removed) if one.status not in (200, 202))

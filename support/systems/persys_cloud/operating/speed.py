@@ -26,7 +26,7 @@ from support.world import World
 _MINUTE_S = 60
 _TOGETHER = 5  # orders that the observer is given at once, each with its moment
 _AHEAD_S = 1.0  # seconds in which the first of them reaches the observer
-_RATE, _LONGEST_S = 3.0, 12.0  # requests a second to each page; seconds for one, so that a late answer is seen as such
+_RATE, _LONGEST_S = 5.0, 12.0  # requests a second to each page; seconds for one, so that a late answer is seen as such
 _UNDER_LOAD = "under load"
 
 
