@@ -26,6 +26,7 @@ _MORE_MEMORY = 0.2  # of what was needed after the warm-up, as promised
 # What is not at rest in a program that waits: kept connections, helper threads, and the files of an engine's own.
 _SPARE_FILES, _SPARE_THREADS, _SPARE_KILOBYTES = 8, 2, 8 * 1024
 _LONGEST_GAP_S, _UNFELT_S = 10.0, 0.05  # between two samples, as promised; by which a call may be slower in any case
+_SAMPLED_S = 2.0  # between two samples: reading the figures of all parts takes as much as starting a workload
 _MEGABYTE = 2**20
 _STEP = Check("every workload of a round", "Nothing was broken on purpose, but a workload does not come or go")
 _FREE = Check("as much as after the warm-up", "The platform needs more and more")
@@ -98,7 +99,8 @@ def _round(world: World, samples: list[Sample]) -> list[Order]:
 
     def until(wrong: Callable[[Record | None], bool]) -> None:
         def look() -> list[str]:
-            samples.append(_sample(world))
+            if not samples or SYSTEM_CLOCK.now() - samples[-1].at > _SAMPLED_S:
+                samples.append(_sample(world))
             records = cloud.records.read(WORKLOADS + cloud.prefix)
             return [one.id for one in orders if wrong(records.get(one.id))]
 
@@ -108,7 +110,6 @@ def _round(world: World, samples: list[Sample]) -> list[Order]:
     until(lambda record: not record or record["status"] != RUNNING)
     pages = [cloud.gateway.to("GET", f"/workloads/{one.id}/logs?tail={_LINES}") for one in orders]
     read = cloud.ask_all(pages, _READERS)
-    samples.append(_sample(world))
     removed = cloud.ask_all([cloud.gateway.to("DELETE", f"/workloads/{one.id}") for one in orders], 1)
     _STEP.now(str(one) for one in (*read, *removed) if one.status not in (200, 202))
     until(lambda record: record is not None)
