@@ -85,12 +85,15 @@ def put_to_sleep(systems: Iterable[System], platform: Platform, steps: Steps) ->
     Autoscalers rest by themselves while a workload has no instances. What is not delivered is left out; on a platform
     that is not ours nothing is put to sleep.
     """
-    for one in _of_ours(systems, platform):
-        if awake := [item for item in one.workloads() if AWAKE_SIZE not in item["metadata"].get("annotations", {})]:
-            with steps.step(f"putting {one.system.name} to sleep", usually_s=ASLEEP_S):
-                for item in awake:
-                    one.resize(item, 0, awake=item["spec"]["replicas"])
-                one.wait_until_empty()
+    tired = [(one, awake) for one in _of_ours(systems, platform) if (awake := one.awake_workloads())]
+    if not tired:
+        return
+    with steps.step(f"putting {', '.join(one.system.name for one, _ in tired)} to sleep", usually_s=ASLEEP_S):
+        for one, awake in tired:
+            for item in awake:
+                one.resize(item, 0, awake=item["spec"]["replicas"])
+        for one, _ in tired:
+            one.wait_until_empty()
 
 
 def wake(systems: Iterable[System], platform: Platform, steps: Steps) -> None:
@@ -305,6 +308,9 @@ class _Delivery:
     def workloads(self) -> list[Object]:
         listed: list[Object] = json.loads(self._in_namespace("get", "deployments,statefulsets", "-o", "json"))["items"]
         return listed
+
+    def awake_workloads(self) -> list[Object]:
+        return [item for item in self.workloads() if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
 
     def resize(self, item: Object, size: int, awake: int | None) -> None:
         """Change the size of a workload and the one that it has when it is awake, both or neither."""

@@ -130,6 +130,7 @@ class _Crew:
             raise RuntimeError(f"threads before the workers were forked: {threading.enumerate()}")
         with handled_by(raised):
             try:
+                self._make_room_at_once()
                 while self._staff():
                     self._listen()
             except KeyboardInterrupt:
@@ -137,6 +138,12 @@ class _Crew:
             finally:
                 self._room.give_back()
         return self._failed
+
+    def _make_room_at_once(self) -> None:
+        """A system that will have the machine for itself has it from the start, where no other one is tested."""
+        units = filter(self._is_promised, [*self._beside, *self._alone])
+        if self._alone and len({self._namespace_of(unit) for unit in units}) == 1:
+            self._make_room(self._alone[0])
 
     def _staff(self) -> bool:
         """Starts workers while there is something for them to do; whether somebody is at work."""
@@ -209,12 +216,17 @@ class _Crew:
                 return
 
     def _next_alone(self) -> Unit:
-        """Only the system of which this scenario speaks is awake: the others would take a share of the machine."""
-        unit = self._alone.popleft()
-        feature, _ = self._model(unit)
-        if profile := self._profiles.get(subject_of(feature).profile):
-            self._room.make_for(profile.cluster.namespace)
+        self._make_room(unit := self._alone.popleft())
         return unit
+
+    def _make_room(self, unit: Unit) -> None:
+        """Only the system of which this scenario speaks is awake: the others would take a share of the machine."""
+        if namespace := self._namespace_of(unit):
+            self._room.make_for(namespace)
+
+    def _namespace_of(self, unit: Unit) -> str:
+        profile = self._profiles.get(subject_of(self._runner.features[unit.feature]).profile)
+        return profile.cluster.namespace if profile else ""
 
     def _send(self, worker: _Worker, unit: Unit | None) -> None:
         worker.unit, worker.told_to_end = unit, unit is None

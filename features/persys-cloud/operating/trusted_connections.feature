@@ -15,13 +15,9 @@ Feature: Trusted connections
       And nothing stored has changed
       And the correct request beside it is accepted
 
-      @smoke
-      Examples: Nothing to show
-        | credentials    |
-        | no certificate |
-
-      Examples: Something else to show
+      Examples: What is shown
         | credentials                        |
+        | no certificate                     |
         | a self-signed certificate          |
         | a certificate of another authority |
         | an expired certificate             |

@@ -121,7 +121,7 @@ class Engine:
             self._output[one["Id"]] = [" ".join(one["Cmd"])]
             return KILLED if "/dev/zero" in one["Cmd"] else 0
         told = {name: value for name, _, value in (variable.partition("=") for variable in one["Env"])}
-        filling = ["0" * 99] * (int(told.get("PRINT_BYTES", 0)) // 100)  # lines of 100 bytes
+        filling = ["0" * 999] * (int(told.get("PRINT_BYTES", 0)) // 1000)  # lines of 1,000 bytes
         numbered = [f"line {number + 1}" for number in range(int(told.get("PRINT_LINES", 0)))]
         self._output[one["Id"]] = [*filling, *numbered, "warn"]
         await asyncio.sleep(int(told.get("RUN_SECONDS", 0)))

@@ -20,7 +20,7 @@ from support.world import World
 MEMORY, FILES, THREADS = "process_resident_memory_bytes", "process_open_fds", "process_threads"
 _TOLD = (MEMORY, "process_cpu_seconds_total", FILES, THREADS, "etcd_mvcc_db_total_size_in_bytes")
 _TOGETHER, _WARM_UP, _COMPARED = 25, 25, 50  # workloads at the same time, before anything counts, and at either end
-_PRINTED, _RUNS_S, _LINES = 200_000, 600, 2000  # bytes of each; seconds, longer than it is left; lines that are read
+_PRINTED, _RUNS_S, _LINES = 200_000, 600, 200  # bytes of each; seconds, longer than it is left; lines that are read
 _READERS = 3  # of output at the same time: each holds a whole answer in the memory of three programs
 _MORE_MEMORY = 0.2  # of what was needed after the warm-up, as promised
 # What is not at rest in a program that waits: kept connections, helper threads, and the files of an engine's own.
