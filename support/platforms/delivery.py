@@ -10,9 +10,10 @@ import hashlib
 import json
 import time
 from collections.abc import Collection, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 import yaml
@@ -22,7 +23,7 @@ from support.limits import patiently
 from support.platforms import kubectl, manifests, secret_values
 from support.platforms.base import ImageArchive, Platform
 from support.platforms.commands import CommandFailed
-from support.platforms.freshness import pod_ready
+from support.platforms.freshness import lack_of, pod_ready
 from support.platforms.systems import ALL, LABEL, SETUPS, SHIPPED, System, named
 from support.progress import Steps
 from support.waiting import SYSTEM_CLOCK
@@ -75,8 +76,13 @@ def deliver(system: System, platform: Platform, steps: Steps, broken: str = "") 
 def deliver_all(wanted: Collection[System], platform: Platform, steps: Steps) -> None:
     """Deliver systems and set-ups one after the other. Set-ups that are not among them sleep from now on."""
     put_to_sleep([one for one in named(ALL, SETUPS) if one not in wanted], platform, steps)
-    for one in wanted:
-        deliver(one, platform, steps)
+    with ThreadPoolExecutor() as threads:  # mostly all is well, and each look waits for kubectl several times
+        looks = [(one.system, threads.submit(one.is_well)) for one in _of_ours(wanted, platform)]
+    for system, well in looks:
+        if well.result():
+            steps.say(f" ok {system.name} runs")
+        else:
+            deliver(system, platform, steps)
 
 
 def put_to_sleep(systems: Iterable[System], platform: Platform, steps: Steps) -> None:
@@ -190,12 +196,20 @@ class _Delivery:
             self.apply()
             self.wait()
 
-    def _reason_to_start_anew(self) -> str:
-        """Why what is there cannot be mended by applying the manifests again; empty when it can."""
+    def is_well(self) -> bool:
+        """Whether a delivery would have nothing to do. Changes nothing."""
         present = self._namespace_annotations()
+        if STAMP not in present or self._reason_to_start_anew(present) or self.not_ready(awake=True):
+            return False
+        return bool(present[STAMP] == self._stamp(self.rendered()))
+
+    def _reason_to_start_anew(self, present: Object | None = None) -> str:
+        """Why what is there cannot be mended by applying the manifests again; empty when it can."""
+        present = present or self._namespace_annotations()
         if STAMP in present and present.get(IMAGES) != self._images():
             return "runs images of another build"
-        if STAMP in present and secret_values.certificates_due(self.system.secrets, self._present_secrets()):
+        due = partial(secret_values.certificates_due, self.system.secrets)
+        if STAMP in present and due({}) and due(self._present_secrets()):  # most systems have none
             return "lacks a certificate that is valid for a day or more"
         if not self.broken and MARK in present:
             return f"carries the sabotage {present[MARK]}, whose proof was interrupted"
@@ -352,19 +366,21 @@ class _Delivery:
                 )
             SYSTEM_CLOCK.sleep(1.0)  # seconds between two looks
 
-    def not_ready(self) -> list[str]:
+    def not_ready(self, *, awake: bool = False) -> list[str]:
         """Parts that are not complete at their present revision, by name with their figures.
 
         An instance that has not started since its machine got its power back is none, whatever the API still says.
+        `awake`: a workload that sleeps is not complete either.
         """
         listed = json.loads(self._in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json"))["items"]
         found = {(item["kind"], item["metadata"]["name"]): item for item in listed}
-        lacking = []
+        asleep = [name for (_, name), item in found.items() if AWAKE_SIZE in item["metadata"].get("annotations", {})]
+        lacking = [f"{name} is asleep" for name in asleep if awake]
         for kind, name in self._parts:
             item = found.get((kind, name))
             if item is None:
                 lacking.append(f"{name} {MISSING}")
-            elif complaint := _complaint(item):
+            elif complaint := lack_of(item):
                 lacking.append(f"{name} {complaint}")
         return lacking + self._not_back([item for item in listed if item["kind"] == "Pod"])
 
@@ -382,18 +398,3 @@ class _Delivery:
             if since and not over and not pod_ready(pod, since):
                 lacking.append(f"{pod['metadata']['name']} is not back since its machine got its power")
         return lacking
-
-
-def _complaint(item: Object) -> str:
-    status = item.get("status", {})
-    if item["kind"] == "Job":
-        return "" if status.get("succeeded") else "has not finished"
-    if item["kind"] == "Pod":
-        return "" if pod_ready(item, since=0.0) else "is not ready"
-    wanted = item["spec"].get("replicas", 1)
-    ready, current = status.get("readyReplicas", 0), status.get("updatedReplicas", 0)
-    if status.get("observedGeneration", 0) < item["metadata"]["generation"]:
-        return "has not been looked at yet"
-    if item["kind"] == "StatefulSet" and item["spec"].get("updateStrategy", {}).get("type") == "OnDelete":
-        current = wanted  # such a set is renewed by hand
-    return "" if ready == wanted == current == status.get("replicas", 0) else f"has {ready} of {wanted} instances ready"

@@ -31,3 +31,19 @@ def pod_ready(pod: Object, since: float) -> bool:
     # Times of the API are whole seconds.
     fresh = all(state and seconds(state["startedAt"]) + 1 >= since for state in running)
     return condition(pod, "Ready").get("status") == "True" and fresh
+
+
+def lack_of(item: Object) -> str:
+    """Why a workload, Job or pod is not complete at its present revision; empty when it is."""
+    status = item.get("status", {})
+    if item["kind"] == "Job":
+        return "" if status.get("succeeded") else "has not finished"
+    if item["kind"] == "Pod":
+        return "" if pod_ready(item, since=0.0) else "is not ready"
+    wanted = item["spec"].get("replicas", 1)
+    ready, current = status.get("readyReplicas", 0), status.get("updatedReplicas", 0)
+    if status.get("observedGeneration", 0) < item["metadata"]["generation"]:
+        return "has not been looked at yet"
+    if item["kind"] == "StatefulSet" and item["spec"].get("updateStrategy", {}).get("type") == "OnDelete":
+        current = wanted  # such a set is renewed by hand
+    return "" if ready == wanted == current == status.get("replicas", 0) else f"has {ready} of {wanted} instances ready"

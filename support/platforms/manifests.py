@@ -14,6 +14,7 @@ from support.platforms.systems import LABEL, System
 
 MODULE = "module.yaml"  # as the kustomization calls what a program's makers ship with it
 Object = dict[str, Any]
+_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, where it is installed
 
 
 def rendered(system: System, kubectl: Callable[..., str]) -> list[Object]:
@@ -34,7 +35,7 @@ def rendered(system: System, kubectl: Callable[..., str]) -> list[Object]:
 
 def _rendered(system: System, folder: Path, kubectl: Callable[..., str]) -> list[Object]:
     text = kubectl("kustomize", "--load-restrictor=LoadRestrictionsNone", str(folder))
-    documents = [document for document in yaml.safe_load_all(text) if document]
+    documents = [document for document in yaml.load_all(text, _LOADER) if document]
     for document in documents:
         if document["kind"] == "Namespace":
             document["metadata"].setdefault("labels", {})[LABEL] = system.name

@@ -95,8 +95,8 @@ class Engines:
         self._ask(one.server, "POST", f"/containers/{one.id}/stop?t={_STOP_S}")
 
     def kill(self, one: Container) -> None:
-        """Without notice."""
-        self._ask(one.server, "POST", f"/containers/{one.id}/kill")
+        """Without notice. Not by `kill`: that waits to see it ended, and for ever if the repair was quicker."""
+        self._ask(one.server, "POST", f"/containers/{one.id}/stop?t=0")
 
     def delete(self, one: Container) -> None:
         """Whether it runs or not; its volumes stay."""

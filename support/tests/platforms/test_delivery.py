@@ -19,6 +19,7 @@ from support.platforms.commands import CommandFailed
 from support.platforms.embedded import system_images
 from support.platforms.embedded.platform import EmbeddedPlatform
 from support.platforms.existing import ExistingPlatform
+from support.platforms.freshness import lack_of
 from support.platforms.systems import ALL, LABEL, System, every, named
 from support.profiles import load_profile
 from support.profiles.workload import AtLeast
@@ -50,7 +51,7 @@ def _workload(**status: int) -> dict[str, Any]:
     ids=["whole", "one lacks", "old revision", "one too many", "not looked at", "job runs", "job done"],
 )
 def test_what_a_workload_lacks_is_said(item: dict[str, Any], complaint: str) -> None:
-    assert delivery._complaint(item) == complaint
+    assert lack_of(item) == complaint
 
 
 def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkeypatch: pytest.MonkeyPatch) -> None:

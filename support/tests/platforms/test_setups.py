@@ -177,6 +177,7 @@ def test_setups_that_are_not_wanted_sleep(monkeypatch: pytest.MonkeyPatch) -> No
     done: list[str] = []
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {one.name}" for one in of))
     monkeypatch.setattr(delivery, "deliver", lambda one, *_: done.append(f"deliver {one.name}"))
+    monkeypatch.setattr(delivery._Delivery, "is_well", lambda _: False)
     patroni, others = System("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
     delivery.deliver_all([System("jewelry-shop"), patroni], EmbeddedPlatform(), Steps())
     assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]
