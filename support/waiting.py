@@ -18,6 +18,7 @@ T = TypeVar("T")
 
 _FIRST_PAUSE = 0.25  # seconds between two looks at first: what recovers quickly is seen quickly
 _LONGEST_PAUSE = 2.0  # and at most: a long wait does not load what it watches
+_SHORT_PAUSE, _REST = 0.5, 3  # seconds; times as long as the look took, so that looking takes a quarter of the time
 _GROWTH = 1.5  # factor from one pause to the next: 2 s are reached after six looks
 _LAST_LOOK = 1.0  # seconds that the last look may take when the deadline has passed
 _LATEST_LOOK = 5.0  # seconds after the deadline at which a look still tells about it: one look of every source
@@ -122,7 +123,8 @@ def eventually(
 
     What goes to and fro is right at some looks: with `lasting` it must have been so at every look for so many seconds.
     `retrying` lists the exceptions that mean "look again"; any other ends the wait at once. `pause` waits between two
-    looks (a watch that ends with the next change, for instance); without it the pauses grow from 0.25 s to 2 s.
+    looks (a watch that ends with the next change, for instance); without it the pauses grow from 0.25 s to 0.5 s,
+    and to 2 s between looks that take long.
     After the deadline one fresh look decides. Raises Broken with the timeline, or Unknown when every look failed or the
     last one came so late that it no longer tells about the deadline.
     """
@@ -186,11 +188,14 @@ def steadily(seconds: float) -> Callable[[Deadline], None]:
 
 
 def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
-    pauses = [_FIRST_PAUSE]
+    """Long pauses spare the system, and each makes a run later: so they grow long only between costly looks."""
+    pause, begun = _FIRST_PAUSE, clock.now()
 
     def wait(deadline: Deadline) -> None:
-        clock.sleep(deadline.left(at_most=pauses[0]))
-        pauses[0] = min(_LONGEST_PAUSE, pauses[0] * _GROWTH)
+        nonlocal pause, begun
+        affordable = max(_SHORT_PAUSE, _REST * (clock.now() - begun))
+        clock.sleep(deadline.left(at_most=min(pause, affordable)))
+        pause, begun = min(_LONGEST_PAUSE, pause * _GROWTH), clock.now()
 
     return wait
 

@@ -89,7 +89,7 @@ Feature: Finding the schedulers
     Scenario: A gateway that knows no scheduler at all says so and stays up
       Given customers are ordering workloads
       When the gateway loses its configured address
-      And every instance of the DNS server is stopped for 12 seconds
+      And every instance of the DNS server is stopped for 8 seconds
       Then orders were refused with the reason meanwhile
       And every order had an answer within 5 seconds
       And no instance of the gateway has restarted

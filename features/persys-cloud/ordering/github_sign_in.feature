@@ -16,7 +16,7 @@ Feature: Signing in with GitHub
 
   Rule: Forged, expired and reused sign-ins are refused
 
-    @PC-222 @PC-213 @critical @needs.own.github_standin
+    @PC-222 @PC-213 @critical @slow @needs.own.github_standin
     Scenario: Nobody finishes a sign-in that was not begun, or is over
       When somebody comes back from GitHub once for each of these mistakes:
         | mistake                  |

@@ -90,7 +90,7 @@ Feature: Self-healing workloads
         | an image that does not exist | 3        |
         | a branch that does not exist | 6        |
 
-    @PC-505 @needs.own.stop_and_start
+    @PC-505 @slow @needs.own.stop_and_start
     Scenario: A program that always ends is tried again only when its customer asks
       When a customer orders a program that ends at once
       Then it is shown as failed within 60 seconds

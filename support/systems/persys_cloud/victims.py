@@ -95,7 +95,7 @@ def _replace_one(world: World) -> None:
     schedulers = world.the(Workload, SCHEDULER)
     pod = schedulers.ready_pods()[0]
     world.things.put(Before(frozenset(one.uid for one in all_pods(world.installation))))
-    _lose(world, schedulers.lost(pod), pod)
+    _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
 
 
 def _replace_all(world: World) -> None:

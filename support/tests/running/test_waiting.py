@@ -44,14 +44,20 @@ def test_a_broken_promise_tells_what_was_seen_and_when() -> None:
     assert [sight.text for sight in broken.value.timeline.sights] == ["red", "amber"]
 
 
-def test_pauses_grow_from_a_quarter_second_to_two() -> None:
+@pytest.mark.parametrize(("look_s", "longest"), [(0.0, 0.5), (0.25, 0.75), (1.0, 2.0)])
+def test_pauses_grow_from_a_quarter_second_the_further_the_longer_a_look_takes(look_s: float, longest: float) -> None:
     clock = FakeClock()
     times: list[float] = []
+
+    def look(_: Deadline) -> None:
+        times.append(clock.time)
+        clock.sleep(look_s)
+
     with pytest.raises(Broken):
-        eventually(lambda _: times.append(clock.time), equal_to("never"), 20, "x", clock=clock)
-    pauses = [later - earlier for earlier, later in pairwise(times)]
+        eventually(look, equal_to("never"), 20, "x", clock=clock)
+    pauses = [later - earlier - look_s for earlier, later in pairwise(times)]
     assert pauses[0] == pytest.approx(0.25)
-    assert max(pauses) == pytest.approx(2.0)
+    assert max(pauses) == pytest.approx(longest)
 
 
 def test_a_last_fresh_look_decides_after_the_deadline() -> None:

@@ -51,7 +51,7 @@ data:
   ANNOUNCE_LEASE_S: "5"            # until the entry of a scheduler that has crashed is gone
   ANNOUNCE_TTL_S: "1"              # for which an answer of the DNS server may be kept
   DISCOVERY_INTERVAL_S: "2"
-  DISCOVERY_GRACE_S: "10"          # for which the last known schedulers are used without service discovery
+  DISCOVERY_GRACE_S: "6"           # for which the last known schedulers are used without service discovery
   PROW_DEADLINE_S: "4.5"           # for one request to the schedulers, all attempts included
   COOLDOWN_S: "2"                  # for which a scheduler that has failed is tried last
   AGENT_HMAC_WINDOW_S: "10"        # by which the moment of a signature may differ from the clock

@@ -18,10 +18,10 @@ if TYPE_CHECKING:  # the cloud knows its customers
     from support.systems.persys_cloud.cloud import PersysCloud
 
 ORDER = "/workloads/schedule"
-# Every order becomes a container, and a machine starts only a few in a second. So one is new each second and is sent
-# twenty times: that shows to a twentieth of a second when orders are taken, and that none is carried out twice.
-_RATE = 20
-_NEEDED, _IN_RELEASE = 60, 1500  # accepted before and after a failure: three seconds; requests, as promised
+# Every order becomes a container, and a machine starts only a few in a second. So each is sent again and again:
+# that shows to a twentieth of a second when orders are taken, and that none is carried out twice.
+_RATE, _TIMES = 20, 30  # orders a second, and how often each is sent: two in three seconds are new
+_NEEDED, _IN_RELEASE = 40, 1500  # accepted before and after a failure: two seconds; requests, as promised
 _NEW = 130  # orders, which two servers have room for; then the first ones are sent again
 # Requests a second, fifty in all, and the seconds for which one on a slow line is on its way.
 _ON_NEW, _ON_KEPT, _ON_SLOW, _SENDING_S = 20.0, 25.0, 5.0, 1.0
@@ -60,7 +60,7 @@ def _first(cloud: PersysCloud) -> dict[str, str]:
 
 def _order(cloud: PersysCloud) -> Traffic:
     _first(cloud)
-    ids, way = [name for _ in range(_NEW) for name in [cloud.new_id()] * _RATE], cloud.gateway
+    ids, way = [name for _ in range(_NEW) for name in [cloud.new_id()] * _TIMES], cloud.gateway
     probe = WriteProbe(
         "orders",
         _RATE,

@@ -25,7 +25,7 @@ _FRESH_S = 6.0  # three heartbeats
 _SETTINGS = ("NODE_CPU", "NODE_MEMORY_MB", "NODE_LABELS")
 _EACH = 2  # web servers for each server, so that every one gets some when nothing else runs
 # Of a busy server: workloads that run, that do not yet, and seconds of a clone.
-_RUNNING, _FETCHED, _FETCH_S = 3, 11, 6
+_RUNNING, _FETCHED, _FETCH_S = 3, 11, 4
 _SILENT = Check("inactive, and its workloads unknown", "A server that is silent is not shown as such")
 _MOVED = Check(
     "each running on another server, or waiting with the reason", "The workloads of a lost server do not move"
