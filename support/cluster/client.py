@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 from support.cluster.connecting import open_transport
 from support.cluster.errors import ApiError, error_for
-from support.cluster.execution import ExecResult, execute
+from support.cluster.execution import Dialogue, ExecResult, execute
 from support.cluster.kinds import Json, kind_of, kind_of_object
 from support.cluster.transport import ApiTransport, Transport
 
@@ -142,9 +142,16 @@ class Cluster:
         within: float = 10.0,
     ) -> ExecResult:
         """Runs a command in a container and waits for its end; a bad exit code is an answer, not an error."""
+        return execute(self._streams(), namespace, pod, command, container, stdin, within)
+
+    def dialogue(self, namespace: str, pod: str, command: Sequence[str], container: str | None = None) -> Dialogue:
+        """Starts a command in a container that is asked again and again."""
+        return Dialogue(self._streams(), namespace, pod, command, container)
+
+    def _streams(self) -> ApiTransport:
         if not isinstance(self._transport, ApiTransport):
             raise TypeError("commands in containers need a connection to a real cluster")
-        return execute(self._transport, namespace, pod, command, container, stdin, within)
+        return self._transport
 
     def logs(
         self,

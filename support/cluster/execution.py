@@ -44,11 +44,7 @@ def execute(
     Raises Unreachable when it did not end in time (it may still be running), NotFound when the pod is gone.
     """
     deadline = Deadline(within)
-    query = [("command", word) for word in command]
-    query += [("stdout", "true"), ("stderr", "true"), ("stdin", str(stdin is not None).lower())]
-    query += [("container", container)] if container else []
-    path = f"/api/v1/namespaces/{namespace}/pods/{pod}/exec"
-    line = transport.open_stream(path, query, _PROTOCOLS, min(_CONNECT_S, within))
+    line = _open(transport, namespace, pod, command, container, stdin is not None, within)
     try:
         if stdin is not None:
             with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # it ended without reading all of it
@@ -63,6 +59,56 @@ def execute(
         line.shutdown()  # at once: a polite end waits for the other side
     out, err = told[_STDOUT].decode(errors="replace"), told[_STDERR].decode(errors="replace")
     return ExecResult(out, err, _exit_code(told[_RESULT]))
+
+
+class Dialogue:
+    """A command that goes on running, and answers each line with a text that ends in a zero byte.
+
+    Starting a command costs the cluster more than most commands do. Raises as `execute` when it cannot be started.
+    """
+
+    def __init__(
+        self, transport: ApiTransport, namespace: str, pod: str, command: Sequence[str], container: str | None
+    ) -> None:
+        self._line = _open(transport, namespace, pod, command, container, True, _CONNECT_S)
+
+    def ask(self, question: str, within: float) -> str | None:
+        """The answer. None when it has not come in so many seconds, or the command has ended: then all is over."""
+        deadline, told = Deadline(within), bytearray()
+        with contextlib.suppress(OSError, websocket.WebSocketException):
+            _hurry(self._line, deadline)
+            self._line.send_binary(bytes([_STDIN]) + f"{question}\n".encode())
+            while not told.endswith(b"\0"):
+                _hurry(self._line, deadline)
+                kind, frame = self._line.recv_data_frame(control_frame=True)
+                if kind == websocket.ABNF.OPCODE_CLOSE:
+                    break
+                if kind == websocket.ABNF.OPCODE_BINARY and frame.data[:1] == bytes([_STDOUT]):
+                    told += frame.data[1:]
+        if told.endswith(b"\0"):
+            return told[:-1].decode(errors="replace")
+        self.close()
+        return None
+
+    def close(self) -> None:
+        """The command reads the end of its input."""
+        self._line.shutdown()
+
+
+def _open(
+    transport: ApiTransport,
+    namespace: str,
+    pod: str,
+    command: Sequence[str],
+    container: str | None,
+    reads: bool,
+    within: float,
+) -> Any:
+    query = [("command", word) for word in command]
+    query += [("stdout", "true"), ("stderr", "true"), ("stdin", str(reads).lower())]
+    query += [("container", container)] if container else []
+    path = f"/api/v1/namespaces/{namespace}/pods/{pod}/exec"
+    return transport.open_stream(path, query, _PROTOCOLS, min(_CONNECT_S, within))
 
 
 def _send(line: Any, data: bytes, deadline: Deadline) -> None:

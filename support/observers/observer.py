@@ -21,11 +21,13 @@ from support.observers.install import NAMESPACE, Workload
 from support.observers.plan import ProbePlan
 from support.observers.run import ObserverError, ProbeRun
 from support.profiles.observer import Source
+from support.waiting import SYSTEM_CLOCK
 
 __all__ = ["HttpAnswer", "Observer", "ObserverError", "RedisAnswerError", "SqlAnswer"]
 
 _PORT = 8088
 _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a machine busy with a failover
+_LATELY_S = 1.0  # seconds for which an agent counts as ready: Kubernetes itself knows it no sooner
 _HERE = Path(__file__).parent
 _ROLE = "holdfast.dev/role=observer"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
@@ -79,6 +81,7 @@ class Observer:
 
     def __init__(self, cluster: Cluster, run: str = "run") -> None:
         self._cluster, self._run = cluster, run
+        self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
 
     def ensure(self, source: Source, within: float) -> Sequence[str]:
         """Installs or updates the agents and waits until one is ready on every machine that is.
@@ -192,7 +195,10 @@ class Observer:
         """The answers to questions in the agent's own form, so many asked at the same time, `within` seconds each."""
         question = {"kind": "several", "questions": questions, "at_once": at_once, "within": within}
         rounds = math.ceil(len(questions) / at_once)
-        return list(self._agent(None).call("POST", "ask", question, within * rounds + _TRAVEL_S)["answers"])
+        # Such questions come in bursts, and looking for the agent costs as much as asking it.
+        if self._lately is None or SYSTEM_CLOCK.now() > self._lately[0] + _LATELY_S:
+            self._lately = (SYSTEM_CLOCK.now(), self._agent(None))
+        return list(self._lately[1].call("POST", "ask", question, within * rounds + _TRAVEL_S)["answers"])
 
     def _agent(self, node: str | None) -> Agent:
         pods = self._pods()

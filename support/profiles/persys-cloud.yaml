@@ -17,7 +17,7 @@ workloads:
   GitHub stand-in: {deployment: github-stub, service: github-stub, port: 8090, health: /readyz}
 web:
   cloud: {url: "https://api-gateway:8551", page: /workloads, workloads: [gateway]}
-jobs: 6   # its scenarios mostly wait
+jobs: 5   # its scenarios mostly wait
 own:
   scheduler: https://prow-scheduler:8085
   authority: persys-ca/ca.crt

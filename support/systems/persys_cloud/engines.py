@@ -9,7 +9,9 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlencode
 
+from support.cluster.execution import Dialogue
 from support.components.installation import Installation
+from support.components.workloads.workloads import Pod
 from support.systems.persys_cloud.settings import AGENT, Own
 from support.waiting import Unknown
 
@@ -19,6 +21,11 @@ _STOP_S = 1  # between the request to end and the end
 # Raising a limit, or protecting a process from the lack of memory, needs a capability that the engine may lack.
 _MODEST = {"Ulimits": [{"Name": name, "Soft": 1024, "Hard": 1024} for name in ("nofile", "nproc")], "OomScoreAdj": 1000}
 _DONE = (200, 201, 204, 304)  # the last: it is so already
+_ENGINE = "http://engine/v1.41"
+# Scenarios look at every engine several times a second; each look as a command of its own would fill a processor.
+_READER = r"""while read -r url; do curl -s --unix-socket "$1" -w ' %{http_code}' "$url"; printf '\0'; done"""
+_READER_S, _READ_S = "300", 5.0  # seconds after which it ends, also when the suite has died; for one of its answers
+_READERS: dict[str, Dialogue] = {}  # of this process, by the identity of the pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,23 +59,21 @@ class Engines:
 
     def servers(self) -> list[str]:
         """The names of all that stay, which are those of their agents' pods."""
-        return sorted(pod.name for pod in self._system.parts.pods(AGENT) if not pod.leaving)
+        return [pod.name for pod in self._pods()]
 
     def containers(self, beginning: str = "") -> list[Container]:
         """All whose names begin so, running or not, on every server."""
         query = urlencode({"all": "true", "filters": json.dumps({"name": [beginning]} if beginning else {})})
         return [
             _container(server, told)
-            for server in self.servers()
-            for told in json.loads(self._ask(server, "GET", f"/containers/json?{query}"))
+            for server, text in self._of_all(f"/containers/json?{query}").items()
+            for told in json.loads(text)
         ]
 
     def events(self, since: float) -> list[Event]:
         """Starts and ends of containers on every server, in their order. An engine forgets them when it restarts."""
         query = urlencode({"stream": "false", "since": int(since), "filters": json.dumps({"type": ["container"]})})
-        lines = [
-            line for server in self.servers() for line in self._ask(server, "GET", f"/events?{query}").splitlines()
-        ]
+        lines = [line for text in self._of_all(f"/events?{query}").values() for line in text.splitlines()]
         found = [
             Event(one["Actor"]["Attributes"].get(_LABEL, ""), one["Actor"]["ID"], one["Action"], one["timeNano"] / 1e9)
             for one in map(json.loads, lines)
@@ -82,7 +87,7 @@ class Engines:
 
     def volumes(self, beginning: str) -> list[tuple[str, str]]:
         """Server and name of all whose names begin so."""
-        listed = {server: json.loads(self._ask(server, "GET", "/volumes"))["Volumes"] for server in self.servers()}
+        listed = {server: json.loads(text)["Volumes"] for server, text in self._of_all("/volumes").items()}
         return [
             (server, one["Name"])
             for server in listed
@@ -118,10 +123,30 @@ class Engines:
         command = ["du", "-skx", self._own.engine_storage]
         return {server: int(self._run(server, command, check=False).split()[0]) for server in self.servers()}
 
+    def _pods(self) -> list[Pod]:
+        return sorted((pod for pod in self._system.parts.pods(AGENT) if not pod.leaving), key=lambda pod: pod.name)
+
+    def _of_all(self, target: str) -> dict[str, str]:
+        """Server -> what its engine shows there."""
+        return {pod.name: self._read(pod, target) for pod in self._pods()}
+
+    def _read(self, pod: Pod, target: str) -> str:
+        """Whatever goes wrong with the reader, a command of its own tells the truth about the engine."""
+        if pod.uid not in _READERS:
+            command = ["timeout", _READER_S, "sh", "-c", _READER, "sh", self._own.engine_socket]
+            _READERS[pod.uid] = self._system.cluster.dialogue(
+                self._system.namespace, pod.name, command, self._own.engine
+            )
+        told = _READERS[pod.uid].ask(_ENGINE + target, _READ_S)
+        if told and told.endswith(" 200"):
+            return told.removesuffix(" 200")
+        _READERS.pop(pod.uid).close()
+        return self._ask(pod.name, "GET", target)
+
     def _ask(self, server: str, method: str, target: str, body: Any = None, also: int = 0) -> str:
         sent = ["--header", "content-type: application/json", "--data", json.dumps(body)] if body else []
         command = ["curl", "--silent", "--show-error", "--unix-socket", self._own.engine_socket, "--request", method]
-        told = self._run(server, [*command, *sent, "--write-out", "%{http_code}", f"http://engine/v1.41{target}"])
+        told = self._run(server, [*command, *sent, "--write-out", "%{http_code}", _ENGINE + target])
         text, status = told[:-3], int(told[-3:])  # a status has three digits
         if status not in (*_DONE, also):
             raise Unknown(

@@ -17,7 +17,7 @@ metadata:
   labels: {app: prow-scheduler, runs: service}
 spec:
   replicas: 2
-  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 2, maxUnavailable: 0}}
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector: {matchLabels: {app.kubernetes.io/name: prow-scheduler}}
   template:
     metadata:
