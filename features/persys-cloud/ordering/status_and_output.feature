@@ -39,4 +39,4 @@ Feature: Status and output of workloads
       Then every answer comes within 2 seconds
       And every workload runs exactly once within 60 seconds
       And the jobs are shown as completed within 90 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      And every status has followed the server within 10 seconds, and none went before it

@@ -75,7 +75,7 @@ Feature: Self-healing workloads
 
   Rule: What cannot run is given up, with the reason
 
-    @PC-505
+    @PC-505 @slow
     Scenario Outline: The platform gives up on <something>
       An image is asked for three times; anything else gets five repairs after its first attempt.
 

@@ -40,6 +40,8 @@ spec:
           imagePullPolicy: IfNotPresent
           command: [/usr/bin/tini, --, engine-start]
           env:
+            - {name: GOMAXPROCS, value: "1"}    # with GOGC as for its helpers, see containers.conf
+            - {name: GOGC, value: "400"}
             - {name: TMPDIR, value: /var/tmp}   # that of the image is the agent's
           securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0, runAsNonRoot: false}
           resources:

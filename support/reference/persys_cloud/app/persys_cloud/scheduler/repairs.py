@@ -4,9 +4,12 @@ import asyncio
 import json
 import time
 from collections import Counter, deque
+from contextlib import suppress
+from functools import partial
 from typing import Any
 
 from ref_common import log, request
+from ref_common.background import later
 from ref_common.errors import Refusal
 from ref_common.sabotage import sabotaged
 
@@ -110,21 +113,27 @@ class Repairs:
             if await self._save(workload, new) and self._leader.leads:
                 self._count(workload.id, action, await self._agents.hand_over(node, new))
             return
-        if await self._save(workload, await self._with_output(workload, new, node)) and new.status == "Running":
+        saved = await self._save(workload, await self._hoarded(workload, new, node))
+        if saved and new.status in ENDED and workload.status not in ENDED:
+            later(partial(self._keep_output, new.id, node), 0)
+        if saved and new.status == "Running":
             if workload.lost_at and workload.last_action in ACTIONS:
                 figures.REPAIR_SECONDS.labels(workload.last_action).observe(age(workload.lost_at))
         elif repairing and seen.whole and new.last_action_success is False:
             self._errors += 1
 
-    async def _with_output(self, old: Workload, new: Workload, node: Node) -> Workload:
-        """The end of its output is kept when it ends: its server may not be there when somebody asks."""
+    async def _hoarded(self, old: Workload, new: Workload, node: Node) -> Workload:
         if sabotaged("keep-output") and (told := await self._agents.output(node, new.id, _HOARDED_LINES)):
             self._hoard.append(text := "\n".join(told["logs"]))
             return new.changed(logs=(old.logs + text)[-_HOARDED_CHARACTERS:])
-        ends = new.status in ENDED and old.status not in ENDED
-        if ends and (told := await self._agents.output(node, new.id, _KEPT_LINES)):
-            return new.changed(logs="\n".join(told["logs"])[-_KEPT_CHARACTERS:])
         return new
+
+    async def _keep_output(self, workload_id: str, node: Node) -> None:
+        """Its server may not be there when somebody asks. Beside the round: no status waits for a busy engine."""
+        with suppress(Refusal):
+            told = await self._agents.output(node, workload_id, _KEPT_LINES)
+            if told and (ended := await self._records.find(workload_id)):
+                await self._save(ended, ended.changed(logs="\n".join(told["logs"])[-_KEPT_CHARACTERS:]))
 
     async def _save(self, old: Workload, new: Workload) -> bool:
         return await self._records.change(old, new, self._leader.condition)
