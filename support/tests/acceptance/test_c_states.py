@@ -108,3 +108,10 @@ def test_the_strangers_of_a_killed_run_go_with_halt_wherever_they_are(cluster: C
     assert left(None) == ["pods", "networkpolicies"]
     assert "(run killed): removed" in run(HOLDFAST, "halt").text
     eventually(left, equal_to([]), SOON_S, "The strangers must go with their namespace")
+
+
+def test_a_command_that_goes_on_running_answers_each_line_until_it_ends(cluster: Cluster) -> None:
+    script = r'while read -r line; do [ "$line" = end ] && exit; printf "%s\n!\0" "$line"; done'
+    dialogue = cluster.dialogue("jewelry-shop", "jewelry-shop-db-0", ["sh", "-c", script], "postgres")
+    answers = [dialogue.ask(line, 5) for line in ("one", "two", "end", "three")]  # seconds
+    assert answers == ["one\n!", "two\n!", None, None]

@@ -336,6 +336,13 @@ def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: p
     assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
 
 
+def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
+    monkeypatch.setattr(delivery._Delivery, "_parts", [])
+    one = delivery._Delivery(ROOMS, EmbeddedPlatform())
+    assert (one.not_ready(), one.not_ready(awake=True)) == ([], ["hall is asleep"])
+
+
 def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
 
