@@ -24,6 +24,7 @@ class Here(Observer):
 
     def __init__(self) -> None:
         """Needs no cluster."""
+        self._lately = None
 
     def _agent(self, node: str | None) -> Any:
         return self

@@ -113,8 +113,9 @@ class Repairs:
             if await self._save(workload, new) and self._leader.leads:
                 self._count(workload.id, action, await self._agents.hand_over(node, new))
             return
-        saved = await self._save(workload, await self._hoarded(workload, new, node))
-        if saved and new.status in ENDED and workload.status not in ENDED and not sabotaged("keep-output"):
+        stored = await self._hoarded(workload, new, node)
+        saved = await self._save(workload, stored)
+        if saved and new.status in ENDED and workload.status not in ENDED and stored is new:
             later(partial(self._keep_output, new.id, node), 0)
         if saved and new.status == "Running":
             if workload.lost_at and workload.last_action in ACTIONS:
