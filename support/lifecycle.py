@@ -206,8 +206,7 @@ def _tags_by_profile(
 def _usable(profile: Profile, cluster: Cluster, platform: Platform, chosen: Sequence[set[str]]) -> Profile:
     """The profile with what the cluster knows. Raises Refusal when scenarios with these tags cannot be run there."""
     refuse_absent_system(cluster, profile, platform)
-    means = {"machines": platform.node_faults is not None, "fences": not profile.lacks.network_policies}
-    absent = [use for use, there in means.items() if not there]
+    absent = rights.without_means(profile, machines=platform.node_faults is not None)
     rights.demand(cluster, profile, rights.uses_of(chosen, absent))
     return completed(profile, cluster)
 

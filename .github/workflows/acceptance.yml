@@ -20,7 +20,7 @@ jobs:
     timeout-minutes: 90
     strategy:
       fail-fast: false
-      matrix: {system: [hello-dd, jewelry-shop, persys-cloud, svetu]}
+      matrix: {system: [bud-stack, hello-dd, jewelry-shop, persys-cloud, svetu]}
     env:
       HOLDFAST_PLATFORM: kind
       HOLDFAST_PROFILE: ${{ matrix.system }}

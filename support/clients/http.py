@@ -22,7 +22,7 @@ class Call:
 
     method: str
     path: str
-    body: Any = None  # sent as JSON
+    body: Any = None  # sent as JSON; from inside the cluster a text goes as it is where a header names its type
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # a token may be in here
 
 

@@ -110,6 +110,20 @@ class Cluster:
         body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata}
         self._json("POST", kind_of("pods").path(namespace, pod, "eviction"), {}, body)
 
+    def token(self, account: str, namespace: str, seconds: int) -> str:
+        """A credential of a service account, which ends with the account or after so many seconds (600 at least)."""
+        self._record("create", "serviceaccounts", account, namespace, "token")
+        body = {
+            "apiVersion": "authentication.k8s.io/v1",
+            "kind": "TokenRequest",
+            "spec": {"expirationSeconds": seconds},
+        }
+        return str(
+            self._json("POST", kind_of("serviceaccounts").path(namespace, account, "token"), {}, body)["status"][
+                "token"
+            ]
+        )
+
     def watch(
         self, kind: str, namespace: str | None, labels: str = "", since: str = "", within: float = _CALL_S
     ) -> Iterator[tuple[str, Json]]:

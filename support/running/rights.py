@@ -27,6 +27,7 @@ _USES = {
     "destructive": "faults",
     "needs.metrics": "metrics",
     "needs.network_policies": "fences",
+    "needs.own.clusters": "clusters",
     "needs.node_power": "machines",
     "needs.node_network": "machines",
 }
@@ -52,8 +53,17 @@ def uses_promised(profile: Profile, *, machines: bool = True) -> list[str]:
     """The uses that the scenarios have that this platform promises. `machines`: whether any could be made to fail."""
     promised = [feature for file, feature in features_of() if system_of(str(file)) in profile.promises]
     tags = [{str(tag) for tag in one.effective_tags} for feature in promised for one in feature.walk_scenarios()]
-    means = {"machines": machines, "fences": not profile.lacks.network_policies}
-    return uses_of(tags, [use for use, there in means.items() if not there])
+    return uses_of(tags, without_means(profile, machines=machines))
+
+
+def without_means(profile: Profile, *, machines: bool) -> list[str]:
+    """The uses whose scenarios are skipped on this platform. `machines`: whether any could be made to fail."""
+    means = {
+        "machines": machines,
+        "fences": not profile.lacks.network_policies,
+        "clusters": profile.own.get("clusters"),
+    }
+    return [use for use, there in means.items() if not there]
 
 
 def rights_of(profile: Profile, chosen: Iterable[str]) -> list[Right]:

@@ -63,6 +63,15 @@ fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of
   own_pull_secret:
     get: [secrets]
 
+clusters:  # scenarios tagged @needs.own.clusters: namespaces that a system is given as clusters; nobody can give what he has not
+  cluster:
+    get list create delete: [namespaces]
+    get list create patch delete: [deployments, services, configmaps]
+    list delete: [pods]
+    list create: [resourcequotas]
+    create: [serviceaccounts, serviceaccounts/token, roles, clusterroles, clusterrolebindings]
+    create delete: [rolebindings]
+
 machines:  # scenarios tagged @needs.node_power or @needs.node_network: the janitor looks whether machines are back
   cluster:
     get: [nodes]

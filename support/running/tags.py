@@ -85,7 +85,7 @@ def _profile_needs() -> dict[str, str]:
         f"needs.own.{name}": str(field.description)
         for model in own_sections().values()
         for name, field in model.model_fields.items()
-        if field.annotation is bool
+        if field.annotation is bool or field.default is None
     }
     return allowed | there | own
 

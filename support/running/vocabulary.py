@@ -23,6 +23,8 @@ from support.components.web import visitors
 from support.components.workloads import rollout
 from support.errors import Refusal
 from support.profiles import Profile, known_profiles, load_profile, profile_names
+from support.systems.bud_stack import victims as bud_stack_victims
+from support.systems.bud_stack import words as bud_stack
 from support.systems.hello_dd import victims as hello_dd_victims
 from support.systems.hello_dd import words as hello_dd
 from support.systems.jewelry_shop import victims
@@ -158,7 +160,7 @@ def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
 def _closed_lists() -> dict[str, dict[str, object]]:
     """For each kind of gap in a sentence the words of all systems; a word without a meaning stands for itself."""
     found: dict[str, dict[str, object]] = {}
-    for lists in (_of_all(), hello_dd.WORDS, jewelry_shop.WORDS, persys_cloud.WORDS, svetu.WORDS):
+    for lists in (_of_all(), bud_stack.WORDS, hello_dd.WORDS, jewelry_shop.WORDS, persys_cloud.WORDS, svetu.WORDS):
         for kind, words in lists.items():
             told = words if isinstance(words, Mapping) else {word: word for word in words}
             found.setdefault(kind, {}).update(told)
@@ -186,7 +188,7 @@ def leaders() -> dict[str, lookups.LookUp]:
 def all_victims() -> list[Victim]:
     """Everything that a feature can let something happen to: what any system has, and what each has of its own."""
     called = {name for profile in shipped_and_chosen() if profile.fault_proxy for name in profile.fault_proxy.routes}
-    own = [*hello_dd_victims.OWN, *persys_cloud_victims.OWN, *victims.OWN]
+    own = [*bud_stack_victims.OWN, *hello_dd_victims.OWN, *persys_cloud_victims.OWN, *victims.OWN]
     return [*general(parts()), *disturbed.victims(sorted(called)), *own]
 
 

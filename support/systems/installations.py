@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 
 from support.components.installation import Installation
 from support.components.web.any_system import AnySystem
+from support.systems.bud_stack.platform import BudStack
 from support.systems.hello_dd.store import HelloDD
 from support.systems.jewelry_shop.shop import JewelryShop
 from support.systems.persys_cloud.cloud import PersysCloud
@@ -18,6 +19,7 @@ _OF_ITS_OWN: Mapping[str, Callable[[World], Installation]] = {
     "hello-dd": HelloDD,
     "persys-cloud": PersysCloud,
     "svetu": Svetu,
+    "bud-stack": BudStack,
 }
 
 

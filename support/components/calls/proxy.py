@@ -16,6 +16,7 @@ from support.waiting import Unknown
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
 # A status that a plan speaks of, as a gRPC service says it: INTERNAL, and twice UNAVAILABLE.
 _CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
+_NO_CALL = '"method":"<BADREQ>"'  # in the line of a connection that ended before its request; such a line is no JSON
 _HTTP_ONLY = ("kind=cut", "kind=malformed")
 
 
@@ -51,7 +52,7 @@ class CallProxy:
         """Its log lines of the calls to a service that have ended in the last seconds."""
         route, place = self.route(service), self.place
         text = self.system.cluster.logs(place.namespace, place.pod, place.container, since_s=since_s)
-        lines = [json.loads(line) for line in text.splitlines() if line.startswith("{")]
+        lines = [json.loads(line) for line in text.splitlines() if line.startswith("{") and _NO_CALL not in line]
         return [line for line in lines if line["route"] == route]
 
 

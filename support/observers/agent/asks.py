@@ -39,8 +39,12 @@ async def ask(question: Mapping[str, Any]) -> Answer:
 
 async def _http(question: Mapping[str, Any], within: float) -> Answer:
     headers: dict[str, str] = dict(question.get("headers", {}))
-    body = str(question["text"]).encode() if "text" in question else None
-    if question.get("json") is not None:
+    body, typed = None, "content-type" in map(str.lower, headers)
+    if "text" in question:
+        body = str(question["text"]).encode()
+    elif typed and isinstance(question.get("json"), str):
+        body = question["json"].encode()  # a text of a type of its own, such as a form with a file
+    elif question.get("json") is not None:
         body = json.dumps(question["json"]).encode()
         headers.setdefault("content-type", "application/json")
     method = str(question.get("method", "GET"))

@@ -7,6 +7,7 @@ are the real ones.
 
 from __future__ import annotations
 
+from support.tests.bud_stack import controls as table_bud_stack
 from support.tests.controls import (
     table_attempts,
     table_background,
@@ -33,6 +34,7 @@ from support.tests.persys_cloud import controls as persys_cloud
 
 CONTROLS: dict[str, Control] = {
     **table_baskets.CONTROLS,
+    **table_bud_stack.CONTROLS,
     **table_calls.CONTROLS,
     **table_configuration.CONTROLS,
     **table_customers.CONTROLS,

@@ -22,6 +22,7 @@ from support.observers.verdicts import NEEDED
 from support.paths import project_dir
 from support.systems.jewelry_shop.settings import Own
 from support.systems.jewelry_shop.shop import JewelryShop
+from support.tests.bud_stack.fake_platform import FakePlatform
 from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
@@ -97,6 +98,10 @@ class ControlWorld:
         real = not isinstance(self.incident, MagicMock) and isinstance(self.incident, kind)
         return self.incident if real else None
 
+    def find_traffic(self) -> Any:
+        """The traffic that a control gives, None when none does."""
+        return None if isinstance(self.traffic, MagicMock) else self.traffic
+
     def eventually(
         self, observe: Callable[[Deadline], Any], matcher: Matcher[Any], _: float, reason: str, **__: Any
     ) -> Any:
@@ -107,6 +112,8 @@ class ControlWorld:
         if isinstance(thing, Incident):  # a copy: another control uses it, too
             self.incident = copy.copy(thing)
             self.incident.world, self.traffic = self, thing.traffic
+        elif isinstance(thing, FakePlatform):
+            self.installation, thing.world = thing, cast(Any, self)
         elif isinstance(thing, Traffic):
             self.traffic = thing
         else:

@@ -23,7 +23,7 @@ from support.faults.releases import Released
 from support.faults.scripts import DATABASE_MEMBER, Processes
 from support.faults.sizes import SizeSet
 from support.faults.workers import WorkerLost
-from support.profiles import Profile
+from support.profiles import Profile, load_profile
 from support.running import rights
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
@@ -95,10 +95,14 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    assert rights.uses_promised(PROFILE) == rights.uses()
+    of_the_shop = [use for use in rights.uses() if use != "clusters"]
+    assert rights.uses_promised(PROFILE) == of_the_shop
+    models = load_profile("bud-stack")
+    assert rights.uses_promised(models) == ["look", "faults", "clusters"]
+    assert "clusters" not in rights.uses_promised(models.model_copy(update={"own": {}})), "nobody may make any there"
     assert rights.uses_promised(PROFILE.model_copy(update={"promises": ["nothing-yet"]})) == ["look"]
     elsewhere = rights.uses_promised(PROFILE, machines=False)
-    assert elsewhere == [use for use in rights.uses() if use != "machines"], "nobody cuts the power of their machines"
+    assert elsewhere == [use for use in of_the_shop if use != "machines"], "nobody cuts the power of their machines"
 
 
 def test_no_line_of_the_table_is_overruled_by_a_later_one() -> None:

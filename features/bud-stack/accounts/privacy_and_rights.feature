@@ -1,0 +1,58 @@
+Feature: Privacy and rights
+
+  Competitors have their models on the same platform, and operators trust it with the access files
+  of their clusters. One customer who sees what belongs to another, or one secret in a log, ends that trust.
+
+  Rule: Customers have what is theirs, and nothing else
+
+    @BS-161 @critical @needs.own.clusters
+    Scenario: A stranger can neither see nor change what belongs to a customer
+      That is projects, workflows, deployed models, access keys and usage.
+
+      Given the operator has deployed a model
+      When a stranger tries to see, change, join and delete everything of the customer
+      Then it is refused because it belongs to somebody else
+      And nothing stored has changed
+      But it is accepted from the owner
+
+    @BS-163 @critical
+    Scenario Outline: A visitor stays an ordinary customer who <claims>
+      Only administrators may see the list of users, add a cluster, and remove a model from the catalogue.
+
+      When a visitor <claims>, and tries what only they may do
+      Then it is refused because only administrators may do it
+      And the database has the account exactly as confirmed
+      And the customer can log in within 1 second
+      But it is accepted from an administrator
+
+      Examples: Ways to ask for it
+        | claims                                   |
+        | signs up as an administrator             |
+        | signs up, calls himself an administrator |
+
+  Rule: Internal functions answer only to the platform's own services
+
+    @BS-343 @smoke
+    Scenario: No internal function answers a stranger
+      Each is called with no credential, with a wrong one, and with the session of a customer.
+
+      When a stranger calls every internal function without the credential of the services
+      Then it is refused because only the platform's own services may do it
+      But it is accepted from one of these services
+
+    @BS-343 @needs.own.clusters
+    Scenario: A forged message of progress changes nothing
+      Given the operator has deployed a model
+      When a stranger sends forged messages about the model
+      Then it is refused because only the platform's own services may do it
+      And nothing stored has changed
+      But it is accepted from one of these services
+
+  Rule: No secret can be read afterwards
+
+    @BS-147 @needs.own.clusters
+    Scenario: Passwords, access keys and access files are found nowhere
+      Given a customer has an account
+      When the customer logs in, renews the session, and uses a new key while a cluster is added
+      Then no password and no other secret can be read in the logs
+      And no secret can be read in messages, stored data or later answers

@@ -1,0 +1,87 @@
+Feature: Customer accounts
+
+  Whoever wants to use a model signs up first. A visitor who is turned away without a reason, or
+  cannot get back in after forgetting the password, is a customer of somebody else tomorrow.
+
+  Rule: Whoever signs up has one account, and can use it at once
+
+    @BS-101 @smoke @critical
+    Scenario: A new customer can log in at once
+      When a visitor signs up
+      Then the customer can log in within 1 second
+      And the database has the account exactly as confirmed
+
+    @BS-101
+    Scenario: An address cannot be used for a second account
+      Given a customer has an account
+      When a visitor signs up with the same address, also in capitals
+      Then it is refused because the name is taken
+      And nothing stored has changed
+      And the customer can log in within 1 second
+
+    @BS-101
+    Scenario: Ten sign-ups with one address make one account
+      When a visitor sends the same sign-up ten times at the same moment
+      Then exactly one of them succeeds
+      And the database has the account exactly as confirmed
+
+    @BS-102
+    Scenario: A sign-up with a mistake is refused, and the mistake is named
+      Without the mistake it has a name with a hyphen, and a password of just eight characters.
+
+      When a visitor signs up once for each of these mistakes:
+        | mistake                               |
+        | an address without an at sign         |
+        | an address without a domain           |
+        | an address of 101 characters          |
+        | a password of seven characters        |
+        | a password of 101 characters          |
+        | a password without a digit            |
+        | a password without a capital          |
+        | a password without a small letter     |
+        | a password without a punctuation sign |
+        | a password with a blank               |
+        | a name with a digit                   |
+        | a name of 101 letters                 |
+        | no address                            |
+        | no password                           |
+        | no name                               |
+      Then it is refused because it contains a mistake
+      And nothing stored has changed
+      But it is accepted without the mistake
+
+  Rule: A forgotten password is replaced with a mailed code
+
+    Background:
+      Given a customer has an account
+
+    @BS-144
+    Scenario: Nobody learns who has an account by asking for a code
+      When a stranger asks for codes for the customer, an unknown address and a deleted account
+      Then everybody gets the same answer
+      But only the customer gets a mail
+
+    @BS-144
+    Scenario: The new password works, and the old password and the old sessions do not
+      When the customer replaces the password with a mailed code
+      Then it is refused everywhere within 1 second because nobody is logged in
+      And it is refused because the address or the password is wrong
+      But the customer can log in within 1 second
+
+    @BS-144
+    Scenario: A code works once, for a short time, and only for a good password
+      When a customer replaces the password once for each of these mistakes:
+        | mistake                                 |
+        | a code that was used                    |
+        | a code that was followed by a newer one |
+        | a code that has expired                 |
+        | a weak password                         |
+      Then it is refused because it contains a mistake
+      And nothing stored has changed
+      But it is accepted without the mistake
+
+    @BS-144
+    Scenario: No account gets a sixth mail
+      When the customer asks for six codes
+      Then it is refused because there were too many attempts
+      And nothing stored has changed

@@ -1,0 +1,78 @@
+Feature: Cloud models and clusters
+
+  Operators add models that run in somebody's cloud, and clusters on which the platform can run
+  models itself. Everything later builds on them: what is listed must be there, with its real size.
+
+  Rule: A cloud model is in the catalogue when the platform says so
+
+    @BS-201 @smoke
+    Scenario: A cloud model is added exactly once
+      When the operator adds a cloud model
+      Then the work is completed within 10 seconds
+      And it is really there, once and as it was entered
+
+    @BS-201
+    Scenario: A cloud model of unknown origin is not added
+      When the operator adds a cloud model of unknown origin
+      Then the operator is told within 10 seconds that the origin of the model is unknown
+      And nothing of it is left after 10 seconds
+
+  Rule: A cluster is added completely, or not at all
+
+    @BS-221 @critical @needs.own.clusters
+    Scenario: A new cluster is available within a minute, with its real size
+      When the operator adds a cluster
+      Then the work is completed within 60 seconds
+      And it is really there, once and as it was entered
+      And its steps were reported in order, and nothing went back
+      And it was not offered before its last step
+
+    @BS-262 @needs.own.clusters
+    Scenario Outline: The operator is told when <cause>
+      When the operator adds <cluster>
+      Then the operator is told within 20 seconds that <cause>
+      And nothing of it is left after 60 seconds
+
+      Examples: Clusters that cannot be added
+        | cluster                              | cause                               |
+        | a cluster that cannot be reached     | the cluster cannot be reached       |
+        | a cluster with a wrong credential    | the cluster refuses the access file |
+        | a cluster that grants too few rights | a right is missing                  |
+        | a cluster for the second time        | the cluster was added before        |
+
+    @BS-265 @needs.fault_proxy
+    Scenario: A wrong access file is refused before any work starts
+      When the operator sends the form for a cluster once for each of these mistakes:
+        | mistake                              |
+        | an access file that cannot be read   |
+        | an empty access file                 |
+        | an access file that names no cluster |
+        | an access file that names no user    |
+        | a file of another kind               |
+      Then it is refused because it contains a mistake
+      And nothing stored has changed
+      And the cluster service was not called for any request
+      But it is accepted without the mistake
+
+  Rule: The platform suggests only clusters that have room
+
+    @BS-241 @needs.own.clusters
+    Scenario Outline: The right clusters are suggested for <wish>
+      Given there are a small, cheap cluster and a large, dear one
+      When the operator asks which clusters are fit for <wish>
+      Then exactly the clusters with enough room are suggested within 10 seconds, the cheapest first
+
+      Examples: Both fit, the large one fits, and twice none
+        | wish                                           |
+        | as many users as the small cluster can serve   |
+        | one user more than the small cluster can serve |
+        | a model that is too large                      |
+        | a speed that no model reaches                  |
+
+    @BS-241 @BS-505 @needs.own.clusters
+    Scenario: A cluster cannot be chosen for more users than it can still serve
+      Given the operator has deployed a model
+      When the operator chooses the cluster for one user more than it has room for
+      Then it is refused because the cluster has too little room
+      And nothing stored has changed
+      But it is accepted for one user fewer

@@ -1,0 +1,116 @@
+Feature: Crashes and releases of the platform for models
+
+  Deploying a real model takes minutes, and programs crash at any time. Work that is left half done
+  blocks a name and a cluster, and customers' programs ask their questions also during a release.
+
+  Rule: Work is finished although the service that does it crashes
+
+    @BS-401 @critical @disruptive @needs.own.clusters
+    Scenario Outline: The operator <orders>, and the cluster service is lost at <milestone>
+      Given every service is at rest
+      When the operator <orders>
+      And the work has come as far as <milestone>
+      And an instance of the cluster service is killed without warning
+      Then the work goes on within 30 seconds, and no finished step is repeated
+      And the work is completed within 90 seconds
+      And it is really there, once and as it was entered
+
+      Examples: Early and late
+        | orders                             | milestone              |
+        | adds a cluster                     | its first step         |
+        | deploys a model                    | its first step         |
+        | deploys a model that starts slowly | the start of the model |
+
+    @BS-401 @disruptive @needs.own.clusters
+    Scenario: A failed model is cleaned up although the cluster service is lost meanwhile
+      Given every service is at rest
+      When the operator deploys a model that only answers with errors
+      And the work has come as far as the clean-up
+      And an instance of the cluster service is killed without warning
+      Then the work goes on within 30 seconds, and no finished step is repeated
+      And the operator is told within 20 seconds that the model only answers with errors
+      And nothing of it is left after 90 seconds
+
+    @BS-401 @disruptive @needs.own.clusters
+    Scenario: A model is removed although the cluster service is lost meanwhile
+      Given the operator has deployed a model
+      And every service is at rest
+      When the operator removes the model
+      And an instance of the cluster service is killed without warning
+      Then the work goes on within 30 seconds, and no finished step is repeated
+      And the work is completed within 90 seconds
+      And nothing of it is left after 90 seconds
+
+  Rule: Customers hardly notice when an instance ends
+
+    @BS-403 @critical @disruptive @needs.own.clusters
+    Scenario: No answer is cut off when instances are shut down
+      Some answers take seconds, and some requests come over slow connections.
+
+      Given the operator has deployed a model for eight users
+      And customers are asking questions and opening their profiles
+      When an instance of the gateway is shut down
+      And an instance of the application is shut down
+      Then the application is complete again within 30 seconds
+      And the gateway is complete again within 30 seconds
+      And no customer was turned away
+
+    @BS-403 @disruptive @needs.own.clusters
+    Scenario: Questions are answered again soon after an instance of the gateway is killed
+      Given the operator has deployed a model
+      And customers are asking questions
+      When an instance of the gateway is killed without warning
+      Then customers are served again within 5 seconds
+      And the gateway is complete again within 30 seconds
+
+    @BS-403 @disruptive
+    Scenario: Profiles are shown again soon after an instance of the application is killed
+      Given customers are opening their profiles
+      When an instance of the application is killed without warning
+      Then customers are served again within 5 seconds
+      And the application is complete again within 30 seconds
+
+  Rule: Customers do not notice a release, and a broken version never takes over
+
+    Background:
+      Given the operator has deployed a model for eight users
+      And customers are asking questions and opening their profiles
+
+    @BS-404 @disruptive @needs.own.clusters
+    Scenario: New versions of application and gateway are released while customers ask questions
+      When a new version of the application is released
+      Then the release is complete within 2 minutes
+      When a new version of the gateway is released
+      Then the release is complete within 2 minutes
+      And no customer was turned away
+
+    @BS-404 @disruptive @needs.own.clusters
+    Scenario: An application that cannot start never replaces one that works
+      When a version with a wrong database address is released
+      Then the release is reported as stuck within 2 minutes
+      When the release is withdrawn
+      Then every instance uses the old version
+      And no customer was turned away
+
+  Rule: The platform shows what has become of a model and of its cluster
+
+    Background:
+      Given the operator has deployed a model
+      And another customer has another model on another cluster
+
+    @BS-408 @disruptive @needs.own.clusters
+    Scenario: A crashed model comes back, and one that was deleted is shown as failed
+      When an instance of the model is killed without warning
+      Then the model answers again within 30 seconds
+      When the model is deleted from its cluster
+      Then the model is shown as failed within 15 seconds
+      But every good question is answered by the right model
+
+    @BS-302 @BS-408 @disruptive @needs.own.clusters
+    Scenario: A cluster that locks the platform out takes no model until it lets it in again
+      When the cluster locks the platform out
+      Then the cluster is shown as not available within 15 seconds
+      And no model can be deployed to it
+      But every good question is answered by the right model
+      When the cluster lets the platform in again
+      Then the cluster is shown as available within 15 seconds

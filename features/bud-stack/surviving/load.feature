@@ -1,0 +1,44 @@
+Feature: Many models and many questions
+
+  Before a release the platform must show that it stands a busy day: several operators order at the
+  same moment, and the customers' programs ask without a pause. Who pays for more users must get more.
+
+  Rule: Orders at the same moment do not get in each other's way
+
+    @BS-501 @serial @needs.own.clusters
+    Scenario: Five models are deployed at the same moment
+      When the operator deploys five models at the same moment
+      Then the work is completed within 180 seconds
+      And it is really there, once and as it was entered
+      And application, database, gateway and cluster agree within 10 seconds which models run
+
+    @BS-501 @needs.own.clusters
+    Scenario: Of two models with one name exactly one is deployed
+      When the operator deploys two models under one name at the same moment
+      Then exactly one of them succeeds
+      And the work is completed within 60 seconds
+      And it is really there, once and as it was entered
+      And application, database, gateway and cluster agree within 10 seconds which models run
+
+    @BS-501 @smoke
+    Scenario: Of two cloud models with one name exactly one is added
+      When the operator adds two cloud models under one name at the same moment
+      Then exactly one of them succeeds
+      And it is really there, once and as it was entered
+
+  Rule: Answers stay quick, and more users get more of them
+
+    @BS-502 @disruptive @needs.own.clusters
+    Scenario: Almost all of twenty questions a second are answered within half a second
+      Given the operator has deployed a model for eight users
+      When customers are asking questions for 60 seconds
+      Then at most 0.1 % of customers were turned away
+      And 95 % of the served customers waited at most 500 milliseconds
+      And 99 % of the served customers waited at most 1 second
+      And the usage shows every question exactly once within 15 seconds
+
+    @BS-505 @disruptive @needs.own.clusters
+    Scenario: A model for twice as many users answers clearly more questions
+      When the operator deploys a slow model for one user, and the same for two
+      Then the work is completed within 60 seconds
+      And the one for more users has more instances, and answers at least 50 % more questions

@@ -1,0 +1,47 @@
+Feature: Outages of database and cache
+
+  The platform has one database and one cache, and each of them fails some day. What was confirmed
+  must still be there afterwards, and the customers' programs must get their answers meanwhile.
+
+  Rule: Nothing that was confirmed is lost when the database crashes
+
+    @BS-405 @critical @destructive
+    Scenario: Every confirmed project is there after a crash of the database
+      The customers go on in the sessions that they had before.
+
+      Given customers are creating projects
+      When the database crashes
+      Then customers are served again within 30 seconds
+      And whoever was not served was told within 5 seconds that the database is away
+      And everything that was confirmed to them is there exactly once
+      When every service is restarted
+      Then everything that was confirmed to them is there exactly once
+
+    @BS-405 @destructive @needs.own.clusters
+    Scenario: A model is deployed although the database crashes meanwhile
+      Given every service is at rest
+      When the operator deploys a model that starts slowly
+      And the database crashes
+      Then the work is completed within 90 seconds
+      And the work was started exactly once
+      And it is really there, once and as it was entered
+
+  Rule: Customers get their answers without the cache
+
+    Background:
+      Given the operator has deployed a model
+      And customers are asking questions and logging in
+
+    @BS-406 @disruptive @needs.own.clusters
+    Scenario: Nobody is turned away while the cache is away
+      When every instance of the cache is stopped for 20 seconds
+      Then no customer was turned away
+      But ended sessions, revoked keys and unknown keys have opened nothing
+      And the usage shows every question exactly once within 30 seconds
+
+    @BS-406 @disruptive @needs.own.clusters @needs.own.empty_cache
+    Scenario: Keys and models work again by themselves when the cache is empty
+      When the whole cache is emptied
+      Then customers are served again within 15 seconds
+      And application, database, gateway and cluster agree within 15 seconds which models run
+      But ended sessions, revoked keys and unknown keys have opened nothing

@@ -1,0 +1,589 @@
+# bud-stack: catalogue of promises. What breaks them on purpose stands beside the system: support/reference/bud_stack/sabotages.
+# A platform for AI models: operators add clusters and deploy models to them, customers sign up and ask the models questions.
+# Words used here
+#   operator    a member of staff, who is an administrator of the platform
+#   deployment  one running model that customers can ask; the interface calls it an endpoint
+#   workflow    a task in several steps, such as a deployment; the features call it "the work"
+#   source      place in the owner's document; `beyond` = added because customers would miss it
+#   priority    P0 = every pull request, P1 = every merge, P2 = every night
+#   limit       business numbers, never scaled; "here" = the reference system, which is set to be quick
+#   refusal     what must be turned away; where the promise itself is a refusal, what must still work
+#   harm        none | disruptive (undone afterwards, runs alone) | destructive (data would be lost if the promise were broken)
+# The platform's own pages are never the only witness: databases, cache and clusters are asked, too.
+
+requirements:
+
+# ------------------------------------------------------------------ Platform readiness
+- id: BS-602
+  capability: Platform readiness
+  title: Every part of the platform really works, and one health check names each part that does not.
+  source: "document, Quick Start (health-check.sh); Fixtures (clients of the six services); Troubleshooting (service health, migrations, ports)"
+  priority: P0
+  evidence:
+    - each of the six services does one real piece of work; the database has its newest schema, the cache keeps a value, an operator logs in
+    - with two parts made to fail, both are named
+  limit: 60 s for the whole check
+  refusal: a part whose status page is green but that does no work counts as broken
+  harm: disruptive
+- id: BS-346
+  capability: Platform readiness
+  title: Every Dapr sidecar is healthy, has all its components, and shares stored values with the others.
+  source: "document, Integration Tests (validate Dapr integration); Troubleshooting (sidecars run, components configured); --skip-dapr"
+  priority: P1
+  evidence:
+    - health, components and subscriptions as each sidecar itself reports them equal the profile
+    - a value stored through one sidecar is read through every other
+  limit: 3 s for each answer
+  refusal: a component that is configured but not loaded counts as missing
+  harm: none
+
+# ------------------------------------------------------------------ Customer accounts
+- id: BS-101
+  capability: Customer accounts
+  title: A visitor who signs up can log in at once and finds the right profile and a first project.
+  source: "document, Quick Start (auth flow tests); Fixtures (test user)"
+  priority: P0
+  evidence:
+    - the profile shows name and address as entered, and an active, ordinary customer
+    - the database has this customer once, with a hashed password, and one project that belongs to it
+  limit: log-in works 1 s after the confirmation
+  refusal: the same address a second time, also in capitals and at the same moment; the first password still works
+  harm: none
+- id: BS-102
+  capability: Customer accounts
+  title: A sign-up with a mistake is refused, and the visitor is told what is wrong.
+  source: "document, Quick Start (auth flow tests); Best Practices (validate all assumptions)"
+  priority: P1
+  evidence:
+    - one row for each rule on address, password, name and missing fields; the answer names the field
+    - no customer was stored, and a log-in with these data fails
+  limit: none
+  refusal: a hyphenated name with a password of eight characters is accepted
+  harm: none
+- id: BS-144
+  capability: Customer accounts
+  title: A forgotten password can be replaced with a mailed code, and nobody learns who has an account.
+  source: "document, Quick Start (auth flow tests)"
+  priority: P1
+  evidence:
+    - a known, an unknown and a deleted address get the same answer; only the known one gets a mail
+    - afterwards the new password works, the old one does not, and open sessions are ended
+  limit: the code is valid for one hour, here 30 s
+  refusal: a code that was used, has expired or was followed by a newer one; a weak password; the sixth mail for one account
+  harm: none
+
+# ------------------------------------------------------------------ Logging in
+- id: BS-121
+  capability: Logging in
+  title: Customers log in with the right password; every other attempt gets the same refusal.
+  source: "document, Quick Start (auth flow tests); Fixtures (auth_token)"
+  priority: P0
+  evidence:
+    - the new session opens the customer's own profile
+    - a wrong password, an unknown address and a deleted account get the same status, code and sentence
+  limit: none
+  refusal: a customer who asks for an administrator's session
+  harm: none
+- id: BS-123
+  capability: Logging in
+  title: Protected pages open only for people who are logged in.
+  source: "document, Quick Start (auth flow tests); Test Template (Authorization header)"
+  priority: P0
+  evidence:
+    - three pages tried with no session, with random text, with a session that somebody else signed or nobody, and with one whose end was changed
+    - all are refused alike, and nothing was done in the name of the customer
+  limit: none
+  refusal: the same pages open with a genuine session
+  harm: none
+- id: BS-124
+  capability: Logging in
+  title: Customers stay logged in for the promised time, and each renewal code works only once.
+  source: "document, Quick Start (auth flow tests); Fixtures (auth_token)"
+  priority: P0
+  evidence:
+    - access and session work shortly before the end that was announced, and not after it; "remember me" keeps the session longer
+    - of ten renewals with one code at the same moment exactly one succeeds, and its new code works
+  limit: "access 30 min, session 1 day, remembered 30 days; here 60 s, 3 min and 30 min; all within 2 s"
+  refusal: a renewal with an invented code, with one that somebody else signed, and with none
+  harm: none
+- id: BS-126
+  capability: Logging in
+  title: Logging out ends a session everywhere within one second, and so does the deletion of the account.
+  source: "document, Quick Start (auth flow tests)"
+  priority: P0
+  evidence:
+    - access and renewal are tried at every running instance, also after a log-out with nothing but the renewal code
+    - a new log-in works, and the old session stays ended
+  limit: 1 s
+  refusal: another session of the same customer goes on
+  harm: none
+- id: BS-141
+  capability: Logging in
+  title: Whoever guesses passwords is slowed down, and the account is locked for a while, wherever the attempts come from.
+  source: "document, Quick Start (auth flow tests)"
+  priority: P1
+  evidence:
+    - from one address the agreed number of log-ins passes, the next is refused with a waiting time, and one after that time passes
+    - after five failures from five addresses even the right password gets the usual refusal; after the lock it works
+    - sign-ups and renewals are limited in the same way; other customers notice nothing
+  limit: "10 log-ins a minute, here in 10 s; lock of one minute, here 8 s"
+  refusal: a forged sender address gives no further attempts
+  harm: none
+
+# ------------------------------------------------------------------ Privacy and rights
+- id: BS-161
+  capability: Privacy and rights
+  title: Customers can neither see nor change anything that belongs to another customer.
+  source: "document, Best Practices (test isolation); beyond"
+  priority: P0
+  evidence:
+    - a stranger tries to read, list, change, join and delete a project, and to read, cancel or delete its workflows, deployments, keys and usage
+    - every attempt is refused or finds nothing, and all rows are as before
+  limit: none
+  refusal: the owner can do all of it
+  harm: none
+- id: BS-163
+  capability: Privacy and rights
+  title: No customer can become an administrator, neither while signing up nor later.
+  source: "document, Fixtures (admin_token beside auth_token); beyond"
+  priority: P0
+  evidence:
+    - sign-up and profile are sent with the role, the kind and the rights of an administrator; the next log-in and the database show an ordinary customer
+    - the list of users, adding a cluster and removing a model stay closed
+  limit: none
+  refusal: an administrator can do these three
+  harm: none
+- id: BS-147
+  capability: Privacy and rights
+  title: Passwords, access keys and access files of clusters never appear in logs, messages or later answers.
+  source: beyond
+  priority: P1
+  evidence:
+    - marked secrets go through sign-up, log-in, renewal, a new key and a new cluster
+    - they are looked for in all logs, messages, readable columns and later answers
+  limit: 0 findings
+  refusal: a harmless marked word must be found, else the result is unknown
+  harm: none
+- id: BS-343
+  capability: Privacy and rights
+  title: Internal functions answer only to the platform's own services.
+  source: "document, Integration Tests (service-to-service communication)"
+  priority: P1
+  evidence:
+    - each internal function is called without a credential, with a wrong one and with a customer's session
+    - a forged progress message changes neither workflow nor deployment
+  limit: none
+  refusal: the same call with the services' own credential works
+  harm: none
+
+# ------------------------------------------------------------------ Models and clusters
+- id: BS-201
+  capability: Models and clusters
+  title: When the platform says that a cloud model was added, it is in the catalogue exactly once.
+  source: "document, Workflow Tests (test_cloud_model_onboarding.py)"
+  priority: P0
+  evidence:
+    - at the first look at "completed" the model is in the list and in the database once, with name, origin and tags as entered
+  limit: 10 s
+  refusal: a model from an unknown origin ends as failed, with the reason, and is not listed
+  harm: none
+- id: BS-221
+  capability: Models and clusters
+  title: A cluster that an operator adds is available within one minute and shown with its real size.
+  source: "document, Workflow Tests (CLUSTER_ONBOARDING, test_cluster_onboarding.py)"
+  priority: P0
+  evidence:
+    - added with its access file; the five steps are reported in order
+    - machines, processors and memory equal what the cluster itself says, and the platform has left its mark in it
+  limit: 60 s
+  refusal: before the last step the cluster is not offered for deployments
+  harm: none
+- id: BS-241
+  capability: Models and clusters
+  title: Before a deployment the platform suggests the clusters with enough room, cheapest first, or says that none fits.
+  source: "document, Integration Tests (test_budapp_budsim.py)"
+  priority: P1
+  evidence:
+    - suggestions against the free room that the clusters themselves report; one user more than fits removes a cluster from the list
+    - a model that is too large and a speed that nobody reaches give an empty list with the reason
+  limit: 10 s
+  refusal: a deployment to a cluster that was not suggested
+  harm: none
+
+# ------------------------------------------------------------------ Deploying models
+- id: BS-261
+  capability: Deploying models
+  title: A deployed model is shown as running within one minute, and only when it really answers.
+  source: "document, Workflow Tests (MODEL_DEPLOYMENT, test_model_deployment.py); Waiting for Workflows (COMPLETED within 300 s)"
+  priority: P0
+  evidence:
+    - the five steps are reported in order
+    - at the first look at "running" all promised instances are ready in the chosen cluster, and the first question is answered
+  limit: 60 s; 300 s for real models
+  refusal: before that the gateway does not know the model
+  harm: none
+- id: BS-262
+  capability: Deploying models
+  title: When a deployment or a new cluster fails, the operator is told why, and nothing is left behind.
+  source: "document, Workflow Tests (state transitions); Best Practices (handle errors gracefully)"
+  priority: P0
+  evidence:
+    - a damaged model, one that crashes, one that never gets ready, one that only answers with errors
+    - a cluster that cannot be reached, refuses its access file, lacks a right or was added before
+    - the failed step is shown with its cause, the workflow is failed, and no object, room, route or name stays taken
+  limit: shown 20 s after the failing step began; clean 60 s after the start
+  refusal: a healthy deployment beside it answers all the time
+  harm: none
+- id: BS-264
+  capability: Deploying models
+  title: A cancelled deployment or cluster is stopped, and everything made for it is removed within 20 seconds.
+  source: beyond
+  priority: P1
+  evidence:
+    - cancelled at the start and while the model starts; the later steps never begin
+    - no object, deployment, cluster or route remains, even after a late message of success
+  limit: 20 s
+  refusal: a second cancellation, one after the end, and one by a stranger
+  harm: none
+- id: BS-265
+  capability: Deploying models
+  title: Mistakes in names, settings or access files are refused before any work starts.
+  source: "document, Creating Test Data; Directory Structure (data/kubeconfigs)"
+  priority: P1
+  evidence:
+    - a taken or malformed name, a setting outside its range, a cluster that is away; an access file that is unreadable, empty or names no cluster
+    - each answer says what is wrong, and the cluster service was not called
+  limit: none
+  refusal: the corrected form is accepted
+  harm: none
+- id: BS-266
+  capability: Deploying models
+  title: A removed model stops answering within five seconds, and nothing that is still in use can be removed.
+  source: "document, Quick Start (teardown); Fixtures (test_endpoint and its clean-up)"
+  priority: P0
+  evidence:
+    - questions are refused as for an unknown model, nothing is left in the cluster, and past usage is still shown
+    - a cluster, a model and a project with a running deployment cannot be removed; afterwards they can, completely
+  limit: 5 s until questions are refused, 30 s until nothing is left
+  refusal: a second removal
+  harm: none
+- id: BS-267
+  capability: Deploying models
+  title: Progress only moves forward, and a finished workflow never changes.
+  source: "document, Workflow Tests (state transitions, workflow orchestration)"
+  priority: P1
+  evidence:
+    - every state seen from start to end; the remaining time never grows
+    - repeated, late and misordered messages change nothing, and the next genuine one counts
+  limit: none
+  refusal: a step that does not belong to the workflow, or that comes from another person
+  harm: none
+
+# ------------------------------------------------------------------ Questions and usage
+- id: BS-301
+  capability: Questions and usage
+  title: A new customer can sign up, ask a deployed model a question and see the usage it caused.
+  source: "document, Flow Tests (test_complete_model_deployment_flow.py; model selection, deployment, inference)"
+  priority: P0
+  evidence:
+    - sign-up, project, deployment by the operator, access key, question, usage
+    - the usage shows this very question, with project, deployment and length; the model itself counted one question
+  limit: 120 s in all
+  refusal: without the deployment, without the key and with another project's key there is no answer
+  harm: none
+- id: BS-302
+  capability: Questions and usage
+  title: A model that is deployed to a new cluster runs there, and answers exactly the questions meant for it.
+  source: "document, Flow Tests (test_cluster_to_inference_flow.py)"
+  priority: P0
+  evidence:
+    - the model is found in the chosen cluster and in no other
+    - two models on two clusters give their own answers, and each counts only its own questions
+  limit: 120 s in all
+  refusal: a cluster that is not available cannot be chosen
+  harm: none
+- id: BS-303
+  capability: Questions and usage
+  title: Only a valid access key opens a project's models, and a revoked one stops working within five seconds.
+  source: beyond
+  priority: P0
+  evidence:
+    - no key, an invented, a revoked and an expired one, a customer's session, and the key of another project are refused at every address of the gateway
+    - the model counted none of these questions
+  limit: 5 s
+  refusal: another key of the same project still works
+  harm: none
+- id: BS-307
+  capability: Questions and usage
+  title: A question that cannot be answered gets a clear error within seven seconds, never a false success.
+  source: "document, Troubleshooting (502 Bad Gateway, connection errors)"
+  priority: P1
+  evidence:
+    - an unknown model, none named, unreadable or too much text, a model that fails and one that never answers each have their status and sentence
+  limit: 7 s
+  refusal: a good question right after each is answered
+  harm: none
+- id: BS-321
+  capability: Questions and usage
+  title: Every question is recorded exactly once, and the totals that a customer sees are right.
+  source: "document, Fixtures (clickhouse_client, budmetrics_client); Integration Tests (cross-service data flow)"
+  priority: P0
+  evidence:
+    - the numbers of all questions equal those in the records, with project, deployment, outcome and length; the model's own count agrees
+    - the totals equal the sum of the single records
+  limit: shown after 15 s
+  refusal: a question that was refused at the gateway's door is not recorded
+  harm: none
+
+# ------------------------------------------------------------------ Services working together
+- id: BS-341
+  capability: Services working together
+  title: A deployment or a new cluster is started exactly once, even if the operator presses the button twice.
+  source: "document, Integration Tests (test_budapp_budcluster.py)"
+  priority: P1
+  evidence:
+    - one workflow at the cluster service, one row on each side, and all data as entered
+    - the same when the answer of the cluster service was lost on its way
+  limit: none
+  refusal: none
+  harm: disruptive
+- id: BS-342
+  capability: Services working together
+  title: When a service is away, people are told so, lose nothing, and can go on when it is back.
+  source: "document, Troubleshooting (service communication failures); Integration Tests"
+  priority: P1
+  evidence:
+    - cluster service, simulator and model service stopped in turn; the message names what is away, and the workflow waits or has failed with the reason
+    - metrics service stopped, then its table locked; questions are answered all the time, and later each of them is recorded once
+  limit: told within 10 s; everything works and is recorded 30 s after the return
+  refusal: usage is called unavailable meanwhile, never shown as empty
+  harm: disruptive
+- id: BS-344
+  capability: Services working together
+  title: Application, database, gateway and cluster always agree which models are running.
+  source: "document, Fixtures (postgres_connection, redis_client); Integration Tests (cross-service data flow)"
+  priority: P1
+  evidence:
+    - after a deployment, a failed one and a removal each running model has its row, its route and its workload, and nothing has one without the others
+  limit: 10 s after the last change
+  refusal: a workload that the scenario adds by hand is found, else the result is unknown
+  harm: none
+- id: BS-345
+  capability: Services working together
+  title: Progress messages arrive even if the receiver was away, and an unreadable one does not hold up the others.
+  source: "document, Integration Tests (validate Dapr integration; cross-service data flow)"
+  priority: P2
+  evidence:
+    - during a deployment the application is away for 15 s, then cannot write for 15 s; every step is there afterwards, and the model runs
+    - an unreadable message is set aside while later ones are handled
+  limit: 30 s after the return
+  refusal: the unreadable message has changed nothing
+  harm: disruptive
+
+# ------------------------------------------------------------------ Crashes and releases
+- id: BS-401
+  capability: Crashes and releases
+  title: A deployment, a removal or a new cluster is completed even if the service that works on it crashes.
+  source: "document, Workflow Tests (individual Dapr workflows, workflow orchestration)"
+  priority: P1
+  evidence:
+    - the cluster service is lost early, while the model starts, and while a failed deployment is cleaned up
+    - the workflow ends as it would have; finished steps are not repeated, and there is one workload
+  limit: goes on within 30 s, ends within 90 s
+  refusal: a finished workflow does not start again
+  harm: disruptive
+- id: BS-403
+  capability: Crashes and releases
+  title: Customers notice nothing when an instance is shut down, and are served again within five seconds when one crashes.
+  source: beyond
+  priority: P1
+  evidence:
+    - questions and profile pages 20 times a second while an instance of the gateway, then of the application, is shut down, then killed
+    - a long answer that is under way is finished before the instance ends; time without service as two bounds
+  limit: shut down 0 failed; crashed 5 s; all instances are back within 30 s
+  refusal: too few requests before, during or after make the result unknown
+  harm: disruptive
+- id: BS-404
+  capability: Crashes and releases
+  title: A new version is rolled out without one failed request, and a broken version never replaces a working one.
+  source: "beyond; the same sentence as WB-104"
+  priority: P2
+  evidence:
+    - customers open their profile and ask questions during a rollout of the next version, and of one that cannot start and is taken back
+  limit: 0 failed of at least 3000
+  refusal: the broken version gets no request
+  harm: disruptive
+- id: BS-408
+  capability: Crashes and releases
+  title: A crashed model answers again within 30 seconds, and a lost model or cluster is shown as unavailable.
+  source: beyond
+  priority: P1
+  evidence:
+    - an instance of the model is killed; clear errors, then answers
+    - the workload is deleted from the cluster; the deployment is shown as failed, and its route is gone
+    - the cluster refuses the platform; it is shown as unavailable and takes no deployment, until it lets the platform in again
+  limit: 30 s; shown within 15 s
+  refusal: other models and clusters stay available
+  harm: disruptive
+
+# ------------------------------------------------------------------ Database and cache outages
+- id: BS-405
+  capability: Database and cache outages
+  title: No confirmed change is lost when the database crashes, and the platform recovers by itself within 30 seconds.
+  source: "document, Troubleshooting (database connection errors)"
+  priority: P1
+  evidence:
+    - every project whose creation was confirmed is there once, at the first success and after a restart of all services
+    - meanwhile clear refusals; a deployment under way is completed, and sessions from before go on
+  limit: 0 lost; 30 s after the database accepts connections
+  refusal: what was surely refused is not there later
+  harm: destructive
+- id: BS-406
+  capability: Database and cache outages
+  title: Customers can log in and get answers while the cache is away, and after it has come back empty.
+  source: "beyond; document, Fixtures (redis_client)"
+  priority: P2
+  evidence:
+    - for 20 s without the cache 20 questions a second and a log-in every two seconds; afterwards each question is recorded once
+    - after the cache was emptied every key and every model works again, without anybody's help
+  limit: 0 failed while it is away; 15 s after it came back empty
+  refusal: ended sessions, revoked keys and unknown keys open nothing at any time
+  harm: disruptive
+
+# ------------------------------------------------------------------ Load
+- id: BS-501
+  capability: Load
+  title: Five deployments started at the same moment all succeed, and of two with the same name exactly one does.
+  source: "document, Performance Tests (test_concurrent_deployments.py, concurrent operations)"
+  priority: P2
+  evidence:
+    - as many finished workflows, rows, workloads and routes as deployments, all with different names
+    - the same for two cloud models with one name
+  limit: 5 within 180 s
+  refusal: the one that lost the name is told so, and leaves nothing behind
+  harm: none
+- id: BS-502
+  capability: Load
+  title: With 20 questions a second, 95 % are answered within half a second, and hardly any fails.
+  source: "document, Performance Tests (high-volume inference, load testing)"
+  priority: P2
+  evidence:
+    - one minute of questions, each begun at its planned time and timed from there
+    - as many records as questions, and the model's own count agrees
+  limit: 99.9 % answered; 95 % within 500 ms, 99 % within 1 s
+  refusal: a load that was not delivered as planned is unknown, never a pass
+  harm: disruptive
+- id: BS-505
+  capability: Load
+  title: A model deployed for twice as many users gets more instances and answers clearly more questions.
+  source: "document, Performance Tests (scalability validation)"
+  priority: P2
+  evidence:
+    - ready instances in the cluster, and the questions that each of them counted
+    - answers a second of one and of two instances, measured in turn on the same machine
+  limit: at least 1.5 times as many answers
+  refusal: more users than the cluster can serve
+  harm: disruptive
+
+# Everything that the owner's document names, by its own headings and words, and what answers it.
+document:
+  prerequisites:
+    "Docker, kubectl, Helm 3.x, Python 3.10+": {ids: [HF-09], how: "Python 3.11; the project's own platform needs neither Docker nor Helm"}
+    k3d: {ids: [HF-09], how: "the platform k3d, where Docker is"}
+  quick start:
+    scripts/setup.sh, automatic choice: {ids: [HF-09], how: "the profile's cluster, else k3d, kind, and without Docker the project's own platform"}
+    scripts/health-check.sh, all services run: [BS-602]
+    run_auth_tests.sh: {ids: [BS-101, BS-102, BS-121, BS-123, BS-124, BS-126, BS-141, BS-144, BS-147, BS-161, BS-163], tag: bud-stack.auth}
+    scripts/teardown.sh: [HF-06, HF-09]
+  set-up options:
+    setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "the platform k3d"}
+    setup-existing-cluster.sh, --context, --namespace: [HF-09]
+    --skip-build: {ids: [HF-09], how: "images that exist are not built again"}
+    --skip-dapr: {ids: [BS-346], how: "Dapr is not installed in the cluster; a profile without `dapr` skips the check, with the reason"}
+    setup-kind.sh, teardown-kind.sh: {ids: [HF-09], how: "the platform kind"}
+    docker-compose-e2e.yaml, lightweight: {ids: [HF-09], how: "the project's own platform, one command and no Docker; it is a Kubernetes all the same"}
+  # The kinds are selections (HF-08); with run_auth_tests.sh above every promise of the system is in exactly one list.
+  test suites:
+    pytest tests/e2e/workflows/: {ids: [BS-201, BS-221, BS-261, BS-262, BS-264, BS-265, BS-266, BS-267, BS-401], tag: bud-stack.workflows}
+    pytest tests/e2e/flows/: {ids: [BS-301, BS-302, BS-303, BS-307, BS-403, BS-404, BS-408], tag: bud-stack.flows}
+    pytest tests/e2e/integrations/: {ids: [BS-241, BS-321, BS-341, BS-342, BS-343, BS-344, BS-345, BS-346, BS-405, BS-406, BS-602], tag: bud-stack.integrations}
+    performance/: {ids: [BS-501, BS-502, BS-505], tag: bud-stack.performance}
+    "priority_p0, priority_p1, priority_p2": [HF-08]
+  directory structure:
+    conftest.py, fixtures, helpers: {ids: [HF-11], how: "features, steps and support take their place"}
+    "dapr_client.py, Dapr service invocation":
+      ids: [BS-341, BS-346]
+      how: services call each other over HTTP, on the same paths; the reference system has no sidecars, and writes its messages as they would
+    test_config.yaml, .env.e2e.sample: {ids: [HF-09], how: "one profile"}
+    data/models, data/kubeconfigs: [HF-11, BS-265]
+  workflow tests:
+    test_model_deployment.py, MODEL_DEPLOYMENT: [BS-261, BS-262]
+    test_cluster_onboarding.py, CLUSTER_ONBOARDING: [BS-221, BS-262]
+    test_cloud_model_onboarding.py: [BS-201]
+    individual Dapr workflows:
+      ids: [BS-401, BS-267]
+      how: "the workflows run on DBOS; those of Dapr 1.14 hang when the program dies in the middle of a step"
+    workflow orchestration: [BS-267, BS-401]
+    workflow state transitions: [BS-267, BS-262, BS-264]
+  flow tests:
+    "test_complete_model_deployment_flow.py; model selection, deployment, inference": [BS-301]
+    test_cluster_to_inference_flow.py: [BS-302]
+    complete user journeys over several services: [BS-301, BS-302]
+  integration tests:
+    test_budapp_budcluster.py: [BS-341, BS-342]
+    test_budapp_budsim.py: [BS-241, BS-342]
+    service-to-service communication: [BS-341, BS-342, BS-343]
+    validate Dapr integration: [BS-346, BS-345]
+    cross-service data flow: [BS-344, BS-321]
+  performance tests:
+    test_concurrent_deployments.py, concurrent operations: [BS-501]
+    high-volume inference, load testing: [BS-502]
+    scalability validation: [BS-505]
+  test template and common patterns:
+    markers, time limit of 300 s: [HF-08, HF-10]
+    status 200 and an id: {ids: [BS-301, BS-261], how: "the thing itself is looked for, not only its id"}
+    clean-up by fixtures: [HF-06]
+    wait_for_workflow until COMPLETED within 300 s: [HF-10, BS-261]
+    assert_workflow_completed: [HF-10, BS-261]
+    TestDataFactory: [HF-11]
+  test markers:
+    e2e, slow: [HF-08]
+    timeout(300): [HF-10]
+    flaky(reruns=3): {ids: [HF-07], how: "a repetition never turns red into green"}
+  fixtures:
+    auth_token, test_user: [BS-101, BS-121]
+    admin_token: [BS-163]
+    clients of budapp, budcluster, budsim, budmodel, budgateway, budmetrics: [BS-602]
+    test_project, test_cluster, test_model, test_endpoint: [HF-11, BS-266]
+    postgres_connection, redis_client: [BS-344, BS-602]
+    clickhouse_client: {ids: [BS-321], how: "usage is kept in PostgreSQL, behind the same questions"}
+    custom fixtures: [HF-11]
+  debugging:
+    service logs, of all or of one: [HF-04]
+    interactive debugging with pdb: {ids: [HF-04], how: "the README shows how to stop at a failed step and keep what the scenario made"}
+    verbose output: [HF-04]
+  troubleshooting:
+    tests hanging: [HF-10]
+    flaky tests: [HF-07]
+    database connection refused, wait until it is ready: [BS-405, BS-602]
+    migrations have run: [BS-602]
+    502 Bad Gateway, connection errors: [BS-342, BS-307]
+    service ports and network configuration: [BS-602]
+    Dapr sidecars are running: {ids: [BS-346], how: "where the profile names them; the reference system has none"}
+    Dapr component configuration: {ids: [BS-346], how: "where the profile names sidecars"}
+  best practices:
+    independent tests in any order: [HF-07]
+    unique resource names: [HF-11]
+    clean-up after tests: [HF-06]
+    parallel running: [HF-07]
+    external services replaced: {ids: [HF-11], how: "small models, a mailbox and clusters of the suite's own"}
+    time limits, errors, important state logged: [HF-04, HF-10, BS-262]
+  CI/CD integration:
+    pull requests, P0 in about 15 min: [HF-08]
+    merge to master, P0 and P1 in about 30 min: [HF-08]
+    nightly, full suite in about 60 min: [HF-08]
+    releases, full suite and performance tests: [HF-08]
+  contributing:
+    directory, markers, documented flow, README kept up to date:
+      ids: [HF-08]
+      how: checked when the features are read; every scenario has one priority and one area

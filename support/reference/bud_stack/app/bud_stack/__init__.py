@@ -1,0 +1,1 @@
+"""A platform for AI models: six services, and the program of a deployed model."""

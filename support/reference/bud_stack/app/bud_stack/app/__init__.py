@@ -1,0 +1,1 @@
+"""budapp: accounts, projects, keys and workflows; what people talk to."""

@@ -1,0 +1,1 @@
+"""budcluster: carries out in clusters what budapp orders, step by step."""

@@ -1,0 +1,2 @@
+namespace: b-models
+prefix: b-

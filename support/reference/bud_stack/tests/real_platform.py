@@ -1,0 +1,99 @@
+"""The platform as real processes: PostgreSQL, Redis, the six services and one model. There is no cluster."""
+
+from __future__ import annotations
+
+import os
+import secrets
+import shutil
+import subprocess
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+import httpx
+import psycopg
+import yaml
+from cryptography.fernet import Fernet
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import rsa
+from psycopg.rows import DictRow, dict_row
+from ref_processes import ANYBODY, Postgres, Program
+from ref_testing import COMMON, HERE, PYTHON, free_port, surroundings, until
+
+HOME = Path(__file__).parents[1]
+OWNERS = ("budapp", "budcluster", "budmetrics")
+PASSWORD, OPERATOR = "Aa1-for-tests", "operator@example.com"
+PROGRAMS = ("model", "sim", "metrics", "cluster", "app", "gateway")
+
+
+def _private_key() -> str:
+    key = rsa.generate_private_key(public_exponent=65537, key_size=2048)  # as at delivery
+    return key.private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    ).decode()
+
+
+class Platform:
+    """All of it ends with `ending`."""
+
+    def __init__(self, folder: Path, logs: Path, ending: ExitStack) -> None:
+        assert shutil.which("redis-server"), "Redis is missing: apt-get install redis-server"
+        self._logs, self._ending, self._redis_port = logs, ending, free_port()
+        passwords = {f"{who.upper()}_PASSWORD": PASSWORD for who in (*OWNERS, "reader", "fault")}
+        self.database = Postgres(folder, HOME / "manifests" / "databases.sql", passwords)
+        ending.callback(self.database.stop)
+        self.start_cache()
+        _, settings = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
+        image, ports = surroundings(HOME / "requirements.txt"), {name: str(free_port()) for name in PROGRAMS}
+        self._told = settings["data"] | {
+            **image,
+            **{f"BUD{name.upper()}_URL": f"http://{HERE}:{ports[name]}" for name in PROGRAMS[:4]},
+            **{f"{name}_PASSWORD": PASSWORD for name in ("POSTGRES", "REDIS", "OPERATOR")},
+            **dict.fromkeys(("APP_API_TOKEN", "ENTRANCE_TOKEN"), PASSWORD),
+            **dict.fromkeys(("LISTEN", "POSTGRES_HOST", "REDIS_HOST"), HERE),
+            "PYTHONPATH": f"{image['PYTHONPATH']}:{HOME / 'app'}",
+            "POSTGRES_PORT": str(self.database.port),
+            "REDIS_PORT": str(self._redis_port),
+            "JWT_PRIVATE_KEY": _private_key(),
+            "FERNET_KEY": Fernet.generate_key().decode(),
+            "RECONCILE_S": "0.5",  # shorter than delivered: nobody wants to wait here
+            "DRAIN_S": "0",
+        }
+        for owner in OWNERS:
+            subprocess.run([PYTHON, "-m", "bud_stack.migrate", owner], env=self._told, check=True, capture_output=True)
+        self.programs = {name: self._start(name, PORT=port) for name, port in ports.items()}
+        self.programs["engine"] = self._start("engine", PORT=str(free_port()), CARD='{"name": "echo", "start_s": 0}')
+        for program in self.programs.values():
+            until(program.ready)
+
+    def _start(self, name: str, **settings: str) -> Program:
+        program = Program(f"bud_stack.{name}", self._logs, self._told | settings)
+        self._ending.callback(program.kill)
+        return program
+
+    def start_cache(self) -> None:
+        """Empty, by the script of its image."""
+        told = {"PATH": os.environ["PATH"], "REDIS_FOLDER": str(self._logs), "REDIS_PASSWORD": PASSWORD}
+        script = ["bash", str(COMMON / "images" / "redis" / "redis-alone.sh"), "--bind", HERE, "--save", ""]
+        self.cache = subprocess.Popen([*script, "--port", str(self._redis_port)], env=told, stdout=subprocess.DEVNULL)
+        self._ending.callback(self.cache.kill)
+
+    def ask(self, asked: str, token: str = "", body: Any = None, at: str = "app", **more: Any) -> httpx.Response:
+        """A request such as "GET /users/me", from an address that nobody else has."""
+        method, path = asked.split()
+        headers = {"x-forwarded-for": secrets.token_hex(4), **more.pop("headers", {})}
+        headers |= {"authorization": f"Bearer {token}"} if token else {}
+        return ANYBODY.request(method, self.programs[at].url + path, json=body, headers=headers, **more)
+
+    def log_in(self, email: str = "") -> Any:
+        """A session, of a new customer unless somebody is named."""
+        who = {"email": email or f"{secrets.token_hex(4)}@example.com", "password": PASSWORD}
+        if not email:
+            self.ask("POST /auth/register", body=who | {"name": "Anna"}).raise_for_status()
+        return self.ask("POST /auth/login", body=who).raise_for_status().json()["token"]
+
+    def rows(self, statement: str, *values: Any) -> list[DictRow]:
+        """As the application itself."""
+        place: Any = {"host": HERE, "port": self.database.port, "dbname": "budapp", "user": "budapp"}
+        with psycopg.connect(**place, password=PASSWORD, row_factory=dict_row) as connection:
+            return connection.execute(statement, values).fetchall()

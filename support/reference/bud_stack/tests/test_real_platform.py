@@ -1,0 +1,155 @@
+"""The platform's programs keep their contract where no cluster is needed for it."""
+
+from __future__ import annotations
+
+import secrets
+import tempfile
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from bud_stack import sim
+from bud_stack.cluster.kubernetes import UNITS, amount
+from real_platform import OPERATOR, PASSWORD, Platform
+from ref_testing import until
+
+NOWHERE = yaml.safe_dump(
+    {
+        "current-context": "one",
+        "contexts": [{"name": "one", "context": {"cluster": "one", "user": "one"}}],
+        "clusters": [{"name": "one", "cluster": {"server": "https://127.0.0.1:1"}}],
+        "users": [{"name": "one", "user": {"token": "what-opens-the-cluster"}}],
+    }
+)
+# A running model, as if it had been deployed.
+RUNNING = """WITH work AS (INSERT INTO workflow (type, total_steps, status, created_by)
+    SELECT 'model_deployment', 6, 'completed', id FROM account LIMIT 1 RETURNING id),
+  place AS (INSERT INTO cluster (cluster_id, workflow_id, name, cpu_count, total_nodes, available_nodes)
+    SELECT id, id, id, 1, 1, 1 FROM work RETURNING id, workflow_id)
+  INSERT INTO endpoint (workflow_id, name, project_id, model_id, cluster_id, replicas, concurrency, url, status)
+  SELECT workflow_id, %s, %s, (SELECT id FROM model LIMIT 1), id, 1, 1, %s, 'running' FROM place RETURNING id"""
+
+
+@pytest.fixture(scope="module")
+def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
+    """One for all tests: each has customers of its own."""
+    # Not in pytest's own folder: it is closed to the database's user.
+    with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as ending:
+        Path(folder).chmod(0o755)
+        yield Platform(Path(folder), tmp_path_factory.mktemp("platform"), ending)
+
+
+class Customer:
+    """Has a running model, and a key for it."""
+
+    def __init__(self, platform: Platform) -> None:
+        self._platform, self.token, self.model = platform, platform.log_in()["access_token"], secrets.token_hex(4)
+        project = platform.ask("GET /projects/", self.token).json()["projects"][0]["project"]["id"]
+        until(lambda: platform.rows("SELECT 1 FROM model"))
+        platform.rows(RUNNING, self.model, project, platform.programs["engine"].url)
+        self.key = platform.ask("POST /credentials/", self.token, {"name": "key", "project_id": project}).json()[
+            "result"
+        ]
+
+    def asks(self, text: str = "Hello", model: str = "") -> int:
+        question = {"model": model or self.model, "messages": [{"content": text}], "max_tokens": 1}
+        return self._platform.ask("POST /v1/chat/completions", self.key["key"], question, "gateway").status_code
+
+    def usage(self) -> list[int]:
+        told = self._platform.ask("POST /metrics/inferences/list", self.token, {"from_date": "2000-01-01T00:00:00Z"})
+        return [one["status_code"] for one in told.json()["items"]]
+
+
+def test_of_ten_renewals_with_one_code_one_wins_and_a_log_out_ends_the_session(platform: Platform) -> None:
+    session = platform.log_in()
+    code = {"refresh_token": session["refresh_token"]}
+    with ThreadPoolExecutor(10) as threads:
+        statuses = list(
+            threads.map(lambda _: platform.ask("POST /auth/refresh-token", body=code).status_code, range(10))
+        )
+    assert sorted(statuses) == [200] + [401] * 9
+    assert platform.ask("GET /users/me", session["refresh_token"]).status_code == 401, "a code is no access"
+    assert platform.ask("POST /auth/logout", body=code).status_code == 200
+    assert platform.ask("GET /users/me", session["access_token"]).json()["error"]["code"] == "session_ended"
+
+
+def test_a_key_opens_only_its_own_models_and_each_question_leaves_one_record(platform: Platform) -> None:
+    anna, ben = Customer(platform), Customer(platform)
+    assert [anna.asks(), anna.asks("#fail"), anna.asks(model=ben.model), ben.asks()] == [200, 502, 404, 200]
+    until(lambda: anna.usage() == [200, 502] and ben.usage() == [200])
+    assert platform.ask(f"DELETE /credentials/{anna.key['id']}", ben.token).status_code == 403
+    assert platform.ask(f"DELETE /credentials/{anna.key['id']}", anna.token).status_code == 200
+    until(lambda: anna.asks() == 401)
+
+
+def test_questions_are_answered_without_the_cache_and_recorded_when_it_is_back_empty(platform: Platform) -> None:
+    anna = Customer(platform)
+    assert anna.asks() == 200
+    until(anna.usage)
+    platform.cache.kill()
+    platform.cache.wait()
+    assert anna.asks() == 200
+    assert platform.log_in()
+    platform.start_cache()
+    until(lambda: anna.usage() == [200, 200])
+    until(lambda: anna.asks() == 200)
+
+
+def test_work_goes_on_after_a_crash_fails_with_its_reason_and_never_changes_again(platform: Platform) -> None:
+    token, service = platform.log_in(OPERATOR)["access_token"], platform.programs["cluster"]
+    form = {"step_number": "3", "workflow_total_steps": "3", "name": secrets.token_hex(4), "trigger_workflow": "true"}
+    with service.frozen():  # so the order is sent again, to its successor
+        told = platform.ask(
+            "POST /clusters/clusters", token, data=form, files={"configuration_file": ("a.yaml", NOWHERE)}
+        )
+    service.kill()
+    service.start()
+    workflow = told.raise_for_status().json()["workflow_id"]
+
+    def shown() -> Any:
+        return platform.ask(f"GET /workflows/{workflow}", token).json()
+
+    until(lambda: shown()["status"] == "failed")
+    assert shown()["reason"] == "The cluster is not reachable"
+    before, content = shown(), {"status": "COMPLETED", "result": {"steps": {}}}
+    late = {"id": "late", "data": {"payload": {"workflow_id": workflow, "event": "results", "content": content}}}
+    assert platform.ask("POST /notifications", body=late).status_code == 403
+    assert platform.ask("POST /notifications", body=late, headers={"x-app-api-token": PASSWORD}).status_code == 200
+    assert shown() == before
+    logs = "".join(one.log() for one in platform.programs.values())
+    assert [secret for secret in (PASSWORD, "what-opens-the-cluster", token) if secret in logs] == []
+
+
+def test_without_the_database_people_are_told_so(platform: Platform) -> None:
+    token = platform.log_in()["access_token"]
+    platform.database.stop()
+    try:
+        assert platform.ask("GET /users/me", token).json()["error"]["code"] == "database_unavailable"
+        assert platform.programs["app"].ready()
+    finally:
+        platform.database.start()
+    until(lambda: platform.ask("GET /users/me", token).is_success)
+
+
+def test_the_cheapest_cluster_with_room_comes_first(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sim, "sabotaged", lambda _: None)
+    model = {"need_cpu_m": 20, "need_memory_mi": 64, "capacity": 4, "tokens_per_second": 200, "ttft_ms": 20}
+
+    def cluster(name: str, pods: int, price: float) -> Any:
+        room = {"cpu_m": 200, "memory_mi": 512, "pods": pods}
+        return {"id": name, "status": "available", "free": room, "whole": room, "price_per_core_hour": price}
+
+    clusters = [cluster("dear", 8, 2), cluster("full", 1, 0.5), cluster("tight", 2, 1), cluster("roomy", 3, 1)]
+    found = sim.suggest(sim.Wish(pretrained_model_uri="any", output_tokens=1, concurrency=5), model, clusters)
+    assert [one["cluster_id"] for one in found["recommendations"]] == ["roomy", "tight", "dear"]
+
+
+@pytest.mark.parametrize(
+    ("quantity", "unit", "whole"), [("2", "m", 2000), ("667m", "m", 667), ("1Gi", "Mi", 1024), ("2047Ki", "Mi", 1)]
+)
+def test_quantities_are_read_as_kubernetes_writes_them(quantity: str, unit: str, whole: int) -> None:
+    assert amount(quantity, UNITS[unit]) == whole

@@ -1,0 +1,1 @@
+"""Questions to deployed models, and their records."""
