@@ -569,8 +569,8 @@ document:
     migrations have run: [BS-602]
     502 Bad Gateway, connection errors: [BS-342, BS-307]
     service ports and network configuration: [BS-602]
-    Dapr sidecars are running: {ids: [BS-346], how: "where the profile names them; the reference system has none"}
-    Dapr component configuration: {ids: [BS-346], how: "where the profile names sidecars"}
+    Dapr sidecars are running: [BS-346]
+    Dapr component configuration: [BS-346]
   best practices:
     independent tests in any order: [HF-07]
     unique resource names: [HF-11]

@@ -3,9 +3,9 @@
 promises: [bud-stack]
 cluster: {namespace: bud-e2e}
 workloads:
-  application:     {deployment: budapp, replicas: {at_least: 2}, service: budapp, port: 9082, health: /readyz}
+  application:     {deployment: budapp, replicas: {at_least: 2}, container: service, service: budapp, port: 9082, health: /readyz}
   gateway:         {deployment: budgateway, replicas: {at_least: 2}, service: budgateway, port: 3000, health: /readyz}
-  cluster service: {deployment: budcluster, service: budcluster, port: 3003, health: /readyz}
+  cluster service: {deployment: budcluster, container: service, service: budcluster, port: 3003, health: /readyz}
   simulator:       {deployment: budsim, replicas: {at_least: 1}, service: budsim, port: 3002, health: /readyz}
   model service:   {deployment: budmodel, replicas: {at_least: 1}, service: budmodel, port: 3004, health: /readyz}
   usage service:   {deployment: budmetrics, replicas: {at_least: 1}, service: budmetrics, port: 3005, health: /readyz}
@@ -39,3 +39,7 @@ own:
   clusters: true
   empty_cache: true
   fault_account: {secret: bud-postgres/FAULT_PASSWORD, user: acceptance_fault}
+  dapr:
+    workloads: [application, cluster service]
+    components: {messages: pubsub.redis, state: state.redis}
+    topics: [budAppMessages]

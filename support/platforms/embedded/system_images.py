@@ -23,7 +23,7 @@ from support.progress import Steps
 COMMON = project_dir() / "support" / "reference" / "common"
 OBSERVER = project_dir() / "support" / "observers"
 USUALLY_S = 30.0  # for one image
-PROGRAMS = {one.name: one for one in (programs.JAEGER, programs.CNPG)}  # that images.yaml may name
+PROGRAMS = {one.name: one for one in (programs.JAEGER, programs.CNPG, programs.DAPRD)}  # for images.yaml
 
 
 def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:

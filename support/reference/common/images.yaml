@@ -27,6 +27,10 @@ fault-proxy:
     fault-proxy-start: images/fault-proxy/fault-proxy-start.sh
     haproxy.cfg: images/fault-proxy/haproxy.cfg
     faults.lua: images/fault-proxy/faults.lua
+dapr:
+  names: [docker.io/holdfast/dapr:1]
+  containerfile: images/dapr/Containerfile
+  program: daprd
 jaeger:
   names: [docker.io/holdfast/jaeger:1]
   containerfile: images/jaeger/Containerfile

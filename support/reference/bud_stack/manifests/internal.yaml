@@ -32,7 +32,6 @@ spec:
           ports: [{name: http, containerPort: 3003}]
           env:
             - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: bud-postgres, key: BUDCLUSTER_PASSWORD}}}
-            - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: bud-redis, key: REDIS_PASSWORD}}}
             - {name: APP_API_TOKEN, valueFrom: {secretKeyRef: {name: bud-app-api-token, key: APP_API_TOKEN}}}
             - {name: FERNET_KEY, valueFrom: {secretKeyRef: {name: bud-cluster-crypto, key: FERNET_KEY}}}
 ---

@@ -4,6 +4,7 @@ kind: Kustomization
 namespace: bud-e2e
 resources:
   - settings.yaml
+  - dapr.yaml
   - stores.yaml
   - public.yaml
   - internal.yaml
@@ -30,3 +31,5 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/resources
         value: {requests: {cpu: 10m, memory: 160Mi}, limits: {memory: 384Mi}}
+  - path: sidecar.yaml
+    target: {kind: Deployment, name: budapp|budcluster}

@@ -31,6 +31,7 @@ spec:
   template:
     metadata:
       labels: {app: budapp, app.kubernetes.io/name: budapp}
+      annotations: {bud.dev/messages-port: "9082"}
     spec:
       initContainers:
         - name: migrate

@@ -41,5 +41,6 @@ data:
   GATEWAY_TABLE_MODE: memory             # or direct: the cache is asked for every question
   UPSTREAM_TIMEOUT_S: "5"                # the whole answer of a model
   INTERNAL_TOKEN_REQUIRED: "true"        # internal functions need the credential of the services
+  STATE_KEY_PREFIX: none                 # for the sidecars; with any other nobody reads the values of another
   LOG_BODIES: "false"
   SABOTAGE: ""                           # deliberate defects, comma separated

@@ -229,6 +229,14 @@
   origin: published product
   steps: [{switch: gateway-native-open}]
   restart: [Deployment/budgateway]
+- id: BS-S-48
+  kind: live
+  change: "setting STATE_KEY_PREFIX=appid for the component `state` of the sidecars, so that each service sees only its own values"
+  must_fail: [BS-346]
+  named_cause: "a value stored through one sidecar cannot be read through another"
+  origin: general (Dapr's default)
+  steps: [{settings: {STATE_KEY_PREFIX: appid}}]
+  restart: [Deployment/budapp, Deployment/budcluster]
 - id: BS-S-49
   kind: live
   change: "setting INTERNAL_TOKEN_REQUIRED=false: internal functions answer everybody"

@@ -19,6 +19,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from psycopg.rows import DictRow, dict_row
 from ref_processes import ANYBODY, Postgres, Program
 from ref_testing import COMMON, HERE, PYTHON, free_port, surroundings, until
+from small_sidecar import Sidecar
 
 HOME = Path(__file__).parents[1]
 OWNERS = ("budapp", "budcluster", "budmetrics")
@@ -59,6 +60,8 @@ class Platform:
             "RECONCILE_S": "0.5",  # shorter than delivered: nobody wants to wait here
             "DRAIN_S": "0",
         }
+        sidecar = Sidecar(f"http://{HERE}:{ports['app']}/notifications", PASSWORD)
+        self._told["DAPR_URL"] = ending.enter_context(sidecar.serving())
         for owner in OWNERS:
             subprocess.run([PYTHON, "-m", "bud_stack.migrate", owner], env=self._told, check=True, capture_output=True)
         self.programs = {name: self._start(name, PORT=port) for name, port in ports.items()}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import uuid
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -29,7 +29,7 @@ def latest(system: BudStack, topic: str) -> list[str]:
     return [dict(zip(fields[::2], fields[1::2], strict=True)).get("data", "") for _, fields in entries]
 
 
-def _send(system: BudStack, texts: Sequence[str]) -> None:
+def _send(system: BudStack, texts: Iterable[str]) -> None:
     system.in_cache(*(["XADD", PROGRESS, "*", "data", text] for text in texts))
 
 
@@ -92,7 +92,7 @@ def _unreadable(system: BudStack) -> None:
     """It speaks of the work, so that it could do harm."""
     (work,) = progress.the_work(system)
     mark, changes = system.unique(), stored.watch(system)
-    _send(system, [json.dumps(told(work.id, "results", f"{mark}?")), f'{{"id": "{mark}", "data": {{"payl'])
+    _send(system, map(json.dumps, [told(work.id, "results", f"{mark}?"), {"id": mark, "data": '{"payl'}]))
     system.world.things.put(Unreadable(mark))
     system.world.things.put(Attempt("An unreadable message", (), changes))
 

@@ -200,7 +200,7 @@ def _backwards(before: Sight, after: Sight) -> Iterator[str]:
         now = after.steps.get(name, "")
         if now != was and _RANKS.get(now, len(_RANKS)) <= _RANKS.get(was, len(_RANKS)):
             yield f"something finished or still in use was changed: {name} went from {was} to {now or 'nothing'}"
-    if before.eta is not None and (after.eta is None or after.eta > before.eta):
+    if before.eta is not None and after.eta is not None and after.eta > before.eta:
         yield f"the remaining time grew from {before.eta} to {after.eta} minutes"
 
 

@@ -1,4 +1,4 @@
-"""The cache, and messages through its streams: each entry is a CloudEvent in the field `data`, as Dapr writes it."""
+"""The cache, and the stream in which the gateway tells of each question: a CloudEvent in the field `data`."""
 
 import json
 import logging
@@ -13,8 +13,9 @@ from ref_common.errors import Refusal
 from ref_common.sabotage import sabotaged
 
 from bud_stack.settings import Cached
+from bud_stack.sidecar import SET_ASIDE
 
-PROGRESS, USAGE, MAILS, SET_ASIDE = "budAppMessages", "budMetricsInferences", "budNotifyMessages", "poisonMessages"
+USAGE = "budMetricsInferences"
 KEPT = 20_000  # entries of a stream, roughly: a quarter of an hour of questions at the promised pace
 GATEWAY_TABLES = 2  # the cache's database with keys and routes; the streams are in the first
 ANSWER_S = 1.0  # of the cache; whoever waits for it longer costs a customer's time

@@ -18,7 +18,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from bud_stack.settings import Platform, Trusted
 
 Json = dict[str, Any]
-Page = Callable[[Request], Awaitable[Json | Response]]
+Page = Callable[[Request], Awaitable[Any]]
 CREDENTIAL = "x-app-api-token"
 # What people call the services that others depend on.
 CALLED = {
@@ -45,7 +45,8 @@ def route(asked: str, page: Page, inside: Trusted | None = None) -> Route:
 
 def demand_service(request: Request, settings: Trusted) -> None:
     """Raises Refusal 403 unless the request has the credential of the services."""
-    given, own = request.headers.get(CREDENTIAL, ""), settings.app_api_token.get_secret_value()
+    given = request.headers.get(CREDENTIAL) or request.headers.get("dapr-api-token", "")
+    own = settings.app_api_token.get_secret_value()
     if settings.internal_token_required and not hmac.compare_digest(given.encode(), own.encode()):
         raise Refusal(403, "not_a_service", "Only the services of the platform may do this.")
 

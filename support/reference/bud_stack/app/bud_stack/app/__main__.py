@@ -1,18 +1,16 @@
 """Starts the application."""
 
 from functools import partial
+from typing import Any
 
 from ref_common.background import again_and_again
 from ref_common.pages import application
 from ref_common.web import Service
 from starlette.requests import Request
 
-from bud_stack import messages, web
+from bud_stack import web
 from bud_stack.app import accounts, clusters, deployments, models, orders, progress, tables  # noqa: F401, for their pages
 from bud_stack.app.means import PAGES, Application, Means, Page, Visit
-from bud_stack.web import Json
-
-AT_ONCE = 1  # messages that an instance takes: what it cannot handle now, another one may
 
 
 def main() -> None:
@@ -27,7 +25,7 @@ def main() -> None:
         started = not why
         return why
 
-    async def visited(page: Page, request: Request) -> Json:
+    async def visited(page: Page, request: Request) -> Any:
         return await page(Visit(means, request))
 
     async def write_tables() -> None:
@@ -41,10 +39,9 @@ def main() -> None:
         await models.take_over(means)
 
     service = Service(settings, why_not_ready)
-    reader = messages.Reader(settings, messages.PROGRESS, partial(progress.handle, means), AT_ONCE)
     regular = [again_and_again(one, settings.reconcile_s) for one in (write_tables, repeat_orders, take_over_models)]
     routes = [web.route(asked, partial(visited, page)) for asked, page in PAGES.items()]
-    web.serve(service, settings, application(routes, means.store, again_and_again(reader.read, pause_s=1), *regular))
+    web.serve(service, settings, application(routes, means.store, *regular))
 
 
 if __name__ == "__main__":

@@ -7,11 +7,10 @@ import string
 from typing import Literal
 
 from pydantic import EmailStr
-from redis.exceptions import RedisError
 from ref_common.errors import Refusal
 from ref_common.sabotage import sabotaged
 
-from bud_stack import messages
+from bud_stack import sidecar
 from bud_stack.access import HASHER, digest
 from bud_stack.app import projects, rules
 from bud_stack.app.means import Form, Leaf, Visit, broken, forbidden, page
@@ -183,15 +182,10 @@ async def mail_code(visit: Visit) -> Json:
             raise too_many()
         row = await rows.the("code", new, digest(code), email, email, visit.means.settings.reset_code_s)
         mail = {"to": email, "template": "reset-password", "token": code, "expires_at": row["expires_at"]}
-        try:
-            cache = visit.means.cache  # asked in either case, or its absence would tell who has an account
-            await (
-                cache.xadd(**messages.entry(messages.MAILS, row["token_hash"], mail))
-                if row["user_id"]
-                else cache.ping()
-            )
-        except RedisError as error:
-            raise Refusal(503, "cache_unavailable", "No mail can be sent at the moment.") from error
+        if row["user_id"]:
+            await visit.means.send(sidecar.MAILS, row["token_hash"], mail)
+        else:
+            await visit.means.shared("nothing")  # needs the cache as well, or its absence would tell who has an account
     return {"acknowledged": True, "status": "processed"}
 
 

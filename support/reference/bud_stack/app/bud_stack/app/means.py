@@ -4,15 +4,16 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+import httpx
 from cryptography.fernet import Fernet
 from pydantic import BaseModel, Field, SecretStr
 from redis.asyncio import Redis
-from ref_common import pages
+from ref_common import calls, pages
 from ref_common.errors import Refusal
 from ref_common.sabotage import sabotaged
 from starlette.requests import Request
 
-from bud_stack import messages
+from bud_stack import messages, sidecar
 from bud_stack.app.tokens import Tokens
 from bud_stack.settings import Cached, Stored, Trusted
 from bud_stack.store import Rows, Store
@@ -42,6 +43,22 @@ class Means:
         self.tables: Any = Redis(**messages.place_of_cache(settings, messages.GATEWAY_TABLES))
         self.tokens = Tokens(settings.jwt_private_key.get_secret_value())
         self.safe = Fernet(settings.fernet_key.get_secret_value())
+        self._sidecar = calls.client(settings.dapr_url, sidecar.ANSWER_S, verify=False)  # plain HTTP
+
+    async def send(self, topic: str, name: str, data: Any) -> None:
+        """A message under this id. Raises Refusal 503."""
+        await self._beside("POST", **sidecar.message(topic, name, data))
+
+    async def shared(self, key: str) -> Any:
+        """A value that some service has stored; None when there is none. Raises Refusal 503."""
+        answer = await self._beside("GET", f"{sidecar.VALUES}/{key}")
+        return answer.json() if answer.content else None
+
+    async def _beside(self, method: str, url: str, **content: Any) -> httpx.Response:
+        try:
+            return (await self._sidecar.request(method, url, **content)).raise_for_status()
+        except httpx.HTTPError as error:
+            raise Refusal(503, "cache_unavailable", "No message can be sent at the moment.") from error
 
 
 class Form(BaseModel):
@@ -149,7 +166,7 @@ class Visit:
         return Caller(account)
 
 
-Page = Callable[[Visit], Awaitable[Json]]
+Page = Callable[[Visit], Awaitable[Any]]
 PAGES: dict[str, Page] = {}
 
 

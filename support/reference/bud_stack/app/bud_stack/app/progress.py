@@ -6,8 +6,10 @@ from uuid import UUID
 
 from pydantic import BaseModel
 from ref_common import log
+from ref_common.errors import Refusal
+from ref_common.sabotage import sabotaged
 
-from bud_stack import kinds, web
+from bud_stack import kinds, sidecar, web
 from bud_stack.app import rules, tables
 from bud_stack.app.means import Form, Means, Visit, page
 from bud_stack.kinds import COMPLETED, FAILED, STARTED, TERMINATED
@@ -40,15 +42,14 @@ class Payload(BaseModel):
 
     workflow_id: UUID
     event: str
-    eta: int | None = None  # minutes to go
     content: Content
 
 
 class Event(Form):
-    """A message that comes over HTTP."""
+    """A message, as the sidecar brings it."""
 
     id: str
-    data: Json
+    data: Any = None
 
 
 async def handle(means: Means, name: str, data: Any) -> None:
@@ -88,8 +89,7 @@ async def _progress(means: Means, rows: Rows, told: Payload) -> bool:
         if name in kinds.STEPS[workflow["type"]]
         and not (rules.guarded() and name in steps and RANKS[one["status"]] <= RANKS[steps[name]["status"]])
     }
-    moving = "UPDATE workflow SET steps = %s, eta = least(eta, %s) WHERE id = %s"
-    await rows.all(moving, steps | rising, told.eta, workflow["id"])
+    await rows.all("UPDATE workflow SET steps = %s WHERE id = %s", steps | rising, workflow["id"])
     if last:
         await _end(rows, workflow, content)
         await tables.write(means, rows)
@@ -115,13 +115,27 @@ async def _end(rows: Rows, workflow: Json, content: Content) -> None:
     await rows.all(ending, "completed" if well else "failed", content.message, made, own)
 
 
+@page("GET /dapr/subscribe")
+async def subscriptions(_visit: Visit) -> list[Json]:
+    """What the sidecar is to bring."""
+    return [{"pubsubname": sidecar.MESSAGES, "topic": sidecar.PROGRESS, "route": "/notifications"}]
+
+
 @page("POST /notifications")
 async def notified(visit: Visit) -> Json:
-    """The same messages from a service that has no way to the cache, such as a sidecar."""
+    """After a refusal the message comes again.
+
+    What cannot be read is set aside here: Dapr's own dead letters would also take those whose receiver was away.
+    """
     web.demand_service(visit.request, visit.means.settings)
     event = await visit.read(Event)
     try:
         await handle(visit.means, event.id, event.data)
-    except (LookupError, TypeError, ValueError):
-        return {"object": "notification", "message": "The message cannot be read, and is of no use again."}
-    return {"object": "notification", "message": "The message is handled."}
+    except Refusal:
+        if not sabotaged("acknowledge-before-handling"):
+            raise
+    except (LookupError, TypeError, ValueError) as error:
+        log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=event.id)
+        aside = {"id": event.id, "data": event.data, "error": type(error).__name__}
+        await visit.means.send(sidecar.SET_ASIDE, event.id, aside)
+    return {"object": "notification", "status": "SUCCESS"}

@@ -4,6 +4,7 @@ from typing import Any, ClassVar
 from uuid import UUID
 
 from ref_common import pages
+from ref_common import log
 from ref_common.errors import Refusal
 
 from bud_stack import kinds
@@ -95,8 +96,8 @@ def demand_inputs(inputs: Json, *names: str) -> None:
         raise Refusal(400, "data_missing", "An earlier step of the form is missing.", fields=missing)
 
 
-def shown(workflow: Json) -> Json:
-    """As every page tells of it."""
+def shown(workflow: Json, eta: int | None = None) -> Json:
+    """As every page tells of it. `eta`: minutes to go, where that is known."""
     told, kind = dict(workflow["inputs"]), workflow["type"]
     if workflow["triggered_at"] and kind in EVENTS:
         begun = {
@@ -105,7 +106,7 @@ def shown(workflow: Json) -> Json:
         steps = [
             {"id": name, "title": name.replace("_", " "), "payload": begun.get(name, {})} for name in kinds.STEPS[kind]
         ]
-        told[EVENTS[kind]] = {"workflow_id": workflow["id"], "eta": workflow["eta"], "steps": steps}
+        told[EVENTS[kind]] = {"workflow_id": workflow["id"], "eta": eta, "steps": steps}
     facts = {name: workflow[name] for name in ("status", "current_step", "total_steps", "reason")}
     return {"object": "workflow", "workflow_id": workflow["id"], "workflow_type": kind, **facts, "workflow_steps": told}
 
@@ -115,7 +116,12 @@ async def read(visit: Visit) -> Json:
     """For whoever has begun it, and for administrators."""
     caller = await visit.caller()
     async with visit.means.store.rows() as rows:
-        return shown(await own(rows, caller, visit.id))
+        workflow = await own(rows, caller, visit.id)
+    try:
+        return shown(workflow, await visit.means.shared(f"eta:{visit.id}") if workflow["status"] == "in_progress" else 0)
+    except Refusal:
+        log.event("eta_not_read", "the remaining time is not known", workflow_id=str(visit.id))
+        return shown(workflow)
 
 
 @page("GET /workflows")

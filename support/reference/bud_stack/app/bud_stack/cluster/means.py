@@ -12,25 +12,24 @@ from psycopg.conninfo import make_conninfo
 from psycopg.rows import DictRow, dict_row
 from psycopg_pool import ConnectionPool
 from pydantic import SecretStr
-from redis import Redis, RedisError
 from ref_common import log
 from ref_common.database import GONE_MS
 from ref_common.sabotage import sabotaged
 from ref_common.web import Service
 
-from bud_stack import messages
+from bud_stack import sidecar
 from bud_stack.access import AccessFile
 from bud_stack.cluster.kubernetes import Failed, Kubernetes
-from bud_stack.settings import PATIENCE, Cached, Stored, Trusted
+from bud_stack.settings import PATIENCE, Stored, Trusted
 from bud_stack.store import CONNECTION_S
 from bud_stack.web import CREDENTIAL, Json
 
 T = TypeVar("T")
 CONNECTIONS = 5  # beside those of DBOS; no statement holds one for long
-AGAIN_S = 1.0  # between two attempts to reach the database or the cache
+AGAIN_S = 1.0  # between two attempts to reach the database or the sidecar
 
 
-class ClusterService(Trusted, Cached, Stored):
+class ClusterService(Trusted, Stored):
     """Of this program."""
 
     service_name: str = "budcluster"
@@ -44,7 +43,7 @@ def only_pretends() -> bool:
 
 
 class Means:
-    """Database, cache, clusters and the model service."""
+    """Database, sidecar, clusters and the model service."""
 
     def __init__(self, settings: ClusterService, service: Service) -> None:
         self.settings, self._service = settings, service
@@ -61,7 +60,7 @@ class Means:
             check=ConnectionPool.check_connection,
             open=True,
         )
-        self._cache = Redis(**messages.place_of_cache(settings))
+        self._sidecar = httpx.Client(base_url=settings.dapr_url, timeout=sidecar.ANSWER_S, trust_env=False)
         self.models = httpx.Client(
             base_url=settings.budmodel_url,
             headers={CREDENTIAL: settings.app_api_token.get_secret_value()},
@@ -80,11 +79,11 @@ class Means:
         return self.patiently(lambda: self.rows(statement, *values))
 
     def patiently(self, work: Callable[[], T]) -> T:
-        """As soon as database and cache allow it."""
+        """As soon as database and sidecar allow it."""
         while True:
             try:
                 return work()
-            except (OperationalError, RedisError):
+            except (OperationalError, httpx.HTTPError):
                 self.pause(AGAIN_S)
 
     def pause(self, seconds: float = 0) -> None:
@@ -104,9 +103,16 @@ class Means:
         """What it opens."""
         return Kubernetes(self.access(encrypted), self.settings.connect_timeout_s)
 
-    def tell(self, name: str, workflow: str, event: str, content: Json, **more: Any) -> None:
-        """One message to budapp under this id. Raises RedisError."""
-        payload = {"category": "internal", "event": event, "workflow_id": workflow, "source": "budcluster", **more}
+    def tell(self, name: str, workflow: str, event: str, content: Json) -> None:
+        """One message to budapp under this id. Raises httpx.HTTPError."""
+        payload = {"category": "internal", "event": event, "workflow_id": workflow, "source": "budcluster"}
         data = {"notification_type": "event", "payload": payload | {"content": {"title": event, **content}}}
-        self._cache.xadd(**messages.entry(messages.PROGRESS, name, data))
+        self._sidecar.post(**sidecar.message(sidecar.PROGRESS, name, data)).raise_for_status()
         log.event("message_sent", f"{event} is {content['status']}", workflow_id=workflow, step=event)
+
+    def estimate(self, workflow: str, minutes: int) -> None:
+        """Shares how long a workflow will still take; it goes on where that fails."""
+        try:
+            self._sidecar.post(**sidecar.value(f"eta:{workflow}", minutes)).raise_for_status()
+        except httpx.HTTPError:
+            log.event("eta_not_stored", "the remaining time is not shared", workflow_id=workflow)

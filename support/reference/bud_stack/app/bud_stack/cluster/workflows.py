@@ -128,7 +128,9 @@ class Workflows:
 
     def _publish(self, job: Json, event: str, content: Json, eta: int) -> None:
         name = f"{job['id']}:{event}:{content['status']}"
-        self._means.patiently(lambda: self._means.tell(name, job["workflow_id"], event, content, eta=eta))
+        if content["status"] == STARTED:
+            self._means.estimate(job["workflow_id"], eta)
+        self._means.patiently(lambda: self._means.tell(name, job["workflow_id"], event, content))
 
 
 def _once(name: str, work: Callable[..., T], *arguments: Any) -> T:

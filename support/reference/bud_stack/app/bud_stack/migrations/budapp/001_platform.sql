@@ -87,7 +87,6 @@ CREATE TABLE workflow (
   inputs jsonb NOT NULL DEFAULT '{}',
   access_file text,                       -- encrypted, and only until budcluster has it
   steps jsonb NOT NULL DEFAULT '{}',      -- name -> status and message
-  eta integer,
   created_by uuid NOT NULL REFERENCES account,
   triggered_at timestamptz,
   accepted_at timestamptz,
@@ -134,5 +133,5 @@ CREATE TABLE endpoint (
 );
 
 -- Enough to hold a lock on a workflow, and to let a key expire.
-GRANT SELECT, UPDATE (eta) ON workflow TO acceptance_fault;
+GRANT SELECT, UPDATE (reason) ON workflow TO acceptance_fault;
 GRANT SELECT (id), UPDATE (expires_at) ON credential TO acceptance_fault;
