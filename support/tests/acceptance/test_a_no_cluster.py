@@ -11,7 +11,7 @@ import yaml
 from support.errors import ExitCode
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused
 
-pytestmark = pytest.mark.acceptance
+pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 
 
 def _kubeconfig(tmp_path: Path, server: str) -> str:

@@ -12,7 +12,7 @@ from support.platforms.embedded.layout import BRIDGE, TEST_RANGE
 from support.platforms.embedded.platform import EmbeddedPlatform
 from support.tests.acceptance.conftest import HOLDFAST, Run
 
-pytestmark = pytest.mark.acceptance
+pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 
 
 def test_up_brings_everything_up_whatever_an_earlier_run_left(run: Run) -> None:

@@ -18,7 +18,7 @@ from support.profiles.observer import OWN_IMAGE
 from support.tests.acceptance import accounts, first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run, ask_database, leader_of_database
 
-pytestmark = pytest.mark.acceptance
+pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 
 HOME, PROFILE = "jewelry-shop", project_dir() / "orders.yaml"
 PROMISED_S = 8 * 60.0  # seconds: ten minutes, of which two are for typing

@@ -27,6 +27,7 @@ QUICK_PROOFS = (pytest.param("JS-S-08", marks=pytest.mark.whole), "JS-S-74")
 SHOP = {"name": "epic", "value": "jewelry-shop"}  # results of other systems say that these are not delivered
 
 
+@pytest.mark.every_time
 def test_plain_behave_is_green(run: Run) -> None:
     assert run(HOLDFAST, "up").code == 0  # the tests before have restarted a machine: the shop is whole again
     smoke = run(BEHAVE, "--tags", "@smoke")

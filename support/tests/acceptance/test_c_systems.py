@@ -12,6 +12,7 @@ from support.platforms import choice, delivery, kubectl, systems
 from support.platforms.base import Platform
 from support.platforms.sabotage import Saboteur, catalogue
 from support.progress import Steps
+from support.tests.acceptance import parts
 from support.tests.acceptance.conftest import HOLDFAST, SYSTEMS, Run
 
 pytestmark = pytest.mark.acceptance
@@ -90,6 +91,7 @@ def _all_systems(run: Run, platform: Platform) -> Iterator[None]:
             delivery.remove(systems.System(name), platform)
 
 
+@pytest.mark.every_time
 @pytest.mark.usefixtures("_all_systems")
 def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     smoke = run(HOLDFAST, "test", "--tags", "@smoke")
@@ -106,7 +108,7 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     [
         ("svetu", "@svetu.smoke"),
         ("svetu", "@SV-609"),
-        *(pytest.param(name, "not @wip", marks=pytest.mark.whole) for name in ("svetu", "persys-cloud")),
+        *(pytest.param(name, "not @wip", marks=pytest.mark.whole(part=name)) for name in parts.SYSTEMS),
     ],
 )
 def test_a_system_keeps_its_promises(run: Run, profile: str, selection: str) -> None:

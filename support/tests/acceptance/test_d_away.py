@@ -71,6 +71,7 @@ def _traces() -> dict[str, str]:
     }
 
 
+@pytest.mark.every_time
 def test_down_leaves_nothing(run: Run) -> None:
     tables = subprocess.run(["nft", "list", "tables"], capture_output=True, text=True, check=False).stdout
     down = run(HOLDFAST, "down")

@@ -34,6 +34,8 @@ class Listening(Settings):
 class Platform(Listening):
     """What all services are told, whether they need a value or not: the ConfigMap bud-settings says what each means."""
 
+    also_known: ClassVar[frozenset[str]] = frozenset({"STATE_KEY_PREFIX"})  # to the sidecars
+
     postgres_host: str
     postgres_port: int = 5432
     redis_host: str

@@ -1,0 +1,26 @@
+"""CI tests that part whole in which a commit has changed most."""
+
+from __future__ import annotations
+
+import pytest
+
+from support.platforms import systems
+from support.tests.acceptance.parts import GENERAL, SYSTEMS, part_of
+
+
+@pytest.mark.parametrize(
+    ("changed", "part"),
+    [
+        ({}, GENERAL),
+        ({"features/svetu/selling/a.feature": 1, "features/README.md": 90}, "svetu"),
+        ({"steps/bud_stack_steps.py": 4, "support/reference/bud_stack/a.py": 4, "support/world.py": 6}, "bud-stack"),
+        ({"support/profiles/hello-dd.yaml": 4, "support/world.py": 6}, GENERAL),
+        ({"support/systems/jewelry_shop/a.py": 4, "reports/example.png": "-"}, GENERAL),
+    ],
+)
+def test_the_part_with_the_most_changed_lines_is_chosen(changed: dict[str, object], part: str) -> None:
+    assert part_of("".join(f"{lines}\t{lines}\t{path}\n" for path, lines in changed.items())) == part
+
+
+def test_every_system_but_the_shop_is_a_part() -> None:
+    assert {*SYSTEMS, "jewelry-shop"} == set(systems.known())
