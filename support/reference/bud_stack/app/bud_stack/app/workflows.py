@@ -3,8 +3,7 @@
 from typing import Any, ClassVar
 from uuid import UUID
 
-from ref_common import pages
-from ref_common import log
+from ref_common import log, pages
 from ref_common.errors import Refusal
 
 from bud_stack import kinds
@@ -118,7 +117,9 @@ async def read(visit: Visit) -> Json:
     async with visit.means.store.rows() as rows:
         workflow = await own(rows, caller, visit.id)
     try:
-        return shown(workflow, await visit.means.shared(f"eta:{visit.id}") if workflow["status"] == "in_progress" else 0)
+        return shown(
+            workflow, await visit.means.shared(f"eta:{visit.id}") if workflow["status"] == "in_progress" else 0
+        )
     except Refusal:
         log.event("eta_not_read", "the remaining time is not known", workflow_id=str(visit.id))
         return shown(workflow)
