@@ -86,7 +86,7 @@ JAEGER = Program("jaeger", "github.com/jaegertracing/jaeger/cmd/jaeger", 300)
 CNPG = Program("cnpg", "github.com/cloudnative-pg/cloudnative-pg/cmd/manager", 230)
 _DAPR = "github.com/dapr/dapr"
 _COMPONENTS = Patch(_DAPR, "cmd/daprd/app/app.go", f"{_DAPR}/cmd/daprd/components", "holdfast/dapr/components")
-DAPRD = Program("daprd", f"{_DAPR}/cmd/daprd", 150, module="dapr", patch=_COMPONENTS)
+DAPRD = Program("daprd", f"{_DAPR}/cmd/daprd", 240, module="dapr", patch=_COMPONENTS)
 _CACHES = ("go-build", "go-mod")  # Go's own, in the folder of build results
 _COMPILERS = (
     os.cpu_count() or 1
