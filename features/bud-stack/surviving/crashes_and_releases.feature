@@ -74,7 +74,7 @@ Feature: Crashes and releases of the platform for models
 
     Background:
       Given the operator has deployed a model for eight users
-      And customers are asking questions and opening their profiles
+      And customers are busy with questions and profiles
 
     @BS-404 @disruptive @needs.own.clusters
     Scenario: New versions of application and gateway are released while customers ask questions

@@ -8,7 +8,7 @@ from typing import Any
 
 from support.clients.http import Call
 from support.components.installation import InsideWay
-from support.components.traffic import LONGEST_S, Traffic, new_ledger
+from support.components.traffic import IN_RELEASE, LONGEST_S, Traffic, new_ledger
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.agent.notes import read_note
 from support.observers.attempts import Attempt
@@ -22,6 +22,8 @@ from support.waiting import Unknown
 
 _RATE = 20.0  # requests a second of each kind, as promised
 _NEEDED: Mapping[str, Any] = {"needed": 60, "needed_writes": 60}  # served before and after a failure: three seconds
+_IN_SHUTDOWN = 500  # requests from the first shutdown on: ten seconds of them, which is longer than an instance takes
+_BUSY_RATE = 30.0  # of each kind during a release, so that its 3000 requests are made while it goes on
 _QUESTIONS, _LONG, _SLOW = usage.ASKING
 _PROFILES, _PROJECTS, _LOG_INS = "profiles", "projects", "log-ins"
 _TITLES = {_QUESTIONS: "questions", _PROFILES: "profile pages", _PROJECTS: "new projects", _LOG_INS: "log-ins"}
@@ -68,13 +70,13 @@ def _asking(system: BudStack, name: str, rate: float, words: int = asking.WORDS,
     return _probe(name, rate, system.service(GATEWAY), asking.question(model, text, words), expect_words=right, **more)
 
 
-def _questions(system: BudStack) -> HttpProbe:
-    return _asking(system, _QUESTIONS, system.pace(_RATE))
+def _questions(system: BudStack, rate: float = _RATE) -> HttpProbe:
+    return _asking(system, _QUESTIONS, system.pace(rate))
 
 
-def _profiles(system: BudStack) -> HttpProbe:
+def _profiles(system: BudStack, rate: float = _RATE) -> HttpProbe:
     page = system.by(system.customer, sessions.PROFILE)
-    return _probe(_PROFILES, system.pace(_RATE), system.website, page, expect_words=system.customer.email)
+    return _probe(_PROFILES, system.pace(rate), system.website, page, expect_words=system.customer.email)
 
 
 def _come(system: BudStack, probes: Sequence[ProbeSpec], ledger: str = "", **more: Any) -> Customers:
@@ -84,14 +86,14 @@ def _come(system: BudStack, probes: Sequence[ProbeSpec], ledger: str = "", **mor
     return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=counted, written="projects", **_NEEDED, **more)
 
 
-def _use(system: BudStack) -> Customers:
+def _use(system: BudStack, rate: float, needed: int) -> Customers:
     change = system.by(system.customer, f"PATCH /users/{system.id_of(system.customer)}", {"purpose": "Acceptance"})
     slowly = [
         _asking(system, _LONG, 1.0, _LONG_WORDS),  # a second: one or two are always under way
         _asking(system, _SLOW, _SLOW_RATE, sending_s=_SENDING_S),
         _probe("slow-changes", _SLOW_RATE, system.website, change, sending_s=_SENDING_S),
     ]
-    return _come(system, [_questions(system), _profiles(system), *slowly])
+    return _come(system, [_questions(system, rate), _profiles(system, rate), *slowly], needed_in_release=needed)
 
 
 def _come_and_go(system: BudStack) -> Customers:
@@ -129,7 +131,8 @@ def _create(system: BudStack) -> Customers:
 DOING: Mapping[str, Callable[[BudStack], Customers]] = {
     "asking questions": lambda system: _come(system, [_questions(system)]),
     "opening their profiles": lambda system: _come(system, [_profiles(system)]),
-    "asking questions and opening their profiles": _use,
+    "asking questions and opening their profiles": lambda system: _use(system, _RATE, _IN_SHUTDOWN),
+    "busy with questions and profiles": lambda system: _use(system, _BUSY_RATE, IN_RELEASE),
     "asking questions and logging in": _come_and_go,
     "creating projects": _create,
 }

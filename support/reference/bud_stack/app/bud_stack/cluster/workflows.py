@@ -21,7 +21,8 @@ from bud_stack.web import Json
 
 T = TypeVar("T")
 ENDED = Counter("bud_workflow_steps_total", "Steps that have ended", ["workflow", "step", "status"])
-SHORTEST_S = 0.6  # of a step: whoever looks a few times a second sees each of them, and has time to cancel
+SHORTEST_S = 0.3  # of a step: whoever looks a few times a second sees each of them
+SHORTEST_ADDING_S = 0.6  # the same for a new cluster: none of its steps waits, and people need time to cancel
 STEPS_A_MINUTE = 3  # what people are told to expect: real models take their time
 CLEAN_UPS = 5  # attempts
 CANCELLED = "Cancelled by user"
@@ -81,11 +82,11 @@ class Workflows:
         steps, found, end = Steps(self._means, job), Json(), {"status": COMPLETED, "message": ""}
         self._means.pause()
         log.event("step_started", name, workflow_id=job["workflow_id"], step=name)
-        begun = time.monotonic()
+        earliest_end = time.monotonic() + (SHORTEST_ADDING_S if job["kind"] == kinds.ONBOARDING else SHORTEST_S)
         try:
             steps.go_on()
             found = CONSTANT if only_pretends() and name not in BOOKKEEPING else getattr(steps, name)() or {}
-            steps.go_on(max(0, begun + SHORTEST_S - time.monotonic()))
+            steps.go_on(max(0, earliest_end - time.monotonic()))
             if last:
                 self._finish(job)
         except Cancelled:
