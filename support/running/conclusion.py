@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -34,9 +35,12 @@ def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
     return found
 
 
-def verdict_of(results: Path) -> Verdict:
-    """What the run with these results says of every promise of the systems that it was run for."""
-    written = {promise: len(names) for promise, names in scenarios_by_promise().items()}
+def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> Verdict:
+    """What the run with these results says of every promise of the systems that it was run for.
+
+    `scenarios`: those of each promise, where they are known already; to read all features takes half a second.
+    """
+    written = {promise: len(names) for promise, names in (scenarios or scenarios_by_promise()).items()}
     # What the project's own tests prove stands in the catalogue as such, and is no affair of a run.
     homes = {one.id: one.system for one in promises().values() if one.id in written or not one.tests}
     return judge(homes, written, read_results(results))
@@ -94,7 +98,7 @@ def tell(run_dir: Path, verdict: Verdict) -> str:
 
 def catalogue_page(verdict: Verdict | None, run_name: str) -> str:
     """The page: every promise with its scenarios, its last result, its sabotages and their last proofs."""
-    names, last, breakages = scenarios_by_promise(), _last_words(), _sabotages()
+    last, breakages = _last_words(names := scenarios_by_promise()), _sabotages()
     entries, judged_now = [], {one.id for one in verdict.judged} if verdict else set()
     for promise in sorted(
         promises().values(), key=lambda one: one.id not in judged_now
@@ -123,7 +127,7 @@ def catalogue_page(verdict: Verdict | None, run_name: str) -> str:
 
 def text_of_catalogue() -> str:
     """The catalogue for the console: one line a promise, with its last word."""
-    last, names = _last_words(), scenarios_by_promise()
+    last = _last_words(names := scenarios_by_promise())
     lines = []
     for promise in promises().values():
         judged, run = last.get(promise.id, (None, ""))
@@ -134,13 +138,13 @@ def text_of_catalogue() -> str:
     return "\n".join(lines)
 
 
-def _last_words() -> dict[str, tuple[Judged, str]]:
+def _last_words(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Judged, str]]:
     """For each promise what the newest run said that judged it; runs of broken systems do not count."""
     found: dict[str, tuple[Judged, str]] = {}
     runs = sorted((places.reports_dir() / "runs").glob("*/results"), reverse=True)
     healthy = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
     for results in healthy[:_EARLIER_RUNS]:
-        verdict = verdict_of(results)
+        verdict = verdict_of(results, scenarios)
         for promise in dict.fromkeys(one.id for one in verdict.judged):
             if (judged := verdict.of(promise)).state != "not checked":
                 found.setdefault(promise, (judged, results.parent.name))
