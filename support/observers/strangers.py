@@ -20,7 +20,7 @@ from support.profiles.observer import Source
 from support.waiting import Broken, Deadline, Unknown, eventually
 
 _READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
-_LIFE_S = 600  # seconds after which a stranger ends by itself; no scenario needs one for half as long
+LIFE_S = 600  # seconds after which a stranger ends by itself; no scenario needs one for half as long
 _MARK = "holdfast.dev/stranger"
 ECHO_PORT = 8088
 CleanUp = Callable[[str, Callable[[], None]], None]
@@ -118,7 +118,7 @@ class Strangers:
         return self.cluster.get("pods", one.name, one.namespace)
 
 
-def remove_left(cluster: Cluster, older_than: float = _LIFE_S) -> list[str]:
+def remove_left(cluster: Cluster, older_than: float = LIFE_S) -> list[str]:
     """Removes the strangers that killed runs have left, if they were made so many seconds ago; a sentence for each.
 
     Nothing under an account that may not look for them: it cannot have made any.
@@ -155,7 +155,7 @@ def _pod(source: Source) -> Json:
         "enableServiceLinks": False,
         "restartPolicy": "Never",
         "terminationGracePeriodSeconds": 0,
-        "activeDeadlineSeconds": _LIFE_S,
+        "activeDeadlineSeconds": LIFE_S,
         "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},
         "securityContext": RESTRICTED_POD,
         "containers": [container],

@@ -7,6 +7,7 @@ from contextlib import ExitStack
 
 from support.clients.answers import answered
 from support.expect import expect
+from support.observers.strangers import LIFE_S
 from support.systems.bud_stack.checks import nothing_wrong, often
 from support.systems.bud_stack.platform import BudStack
 from support.systems.bud_stack.work.forms import CANCELLING
@@ -26,16 +27,44 @@ _THERE = {
     "DELETE /users/{}": f"account WHERE {_MINE.format('email')}",
 }
 _OPEN = "SELECT id, type, triggered_at FROM workflow WHERE id = ANY(%s::uuid[]) AND status = 'in_progress'"
+# The marks of scenarios that have made something so many seconds ago which is still there.
+_ABANDONED = r"""
+SELECT DISTINCT mark FROM (
+  SELECT lower(email), created_at FROM account WHERE status <> 'deleted'
+  UNION ALL SELECT name, triggered_at FROM workflow
+    JOIN (SELECT name, status FROM cluster UNION ALL SELECT name, status FROM model) AS thing ON inputs->>'name' = name
+    WHERE thing.status <> 'deleted'
+) AS made (name, since), substring(name FROM '^(hf-[a-z0-9]+-[0-9a-f]{6})-[0-9a-f]{6}(?:@example\.com)?$') AS mark
+WHERE mark IS NOT NULL AND since < now() - make_interval(secs => %s)"""
 
 
 def remove(system: BudStack) -> None:
     """Raises Broken when something stays; everything else goes all the same, the scenario's clusters last."""
     with ExitStack() as afterwards:
+        if system.world.suite.once.first("remove what killed runs have left on the platform"):
+            afterwards.callback(_remove_abandoned, system)
         for target in system.targets:
             afterwards.callback(target.remove)
         for asked, place in reversed(_THERE.items()):
-            afterwards.callback(_remove_all, system, asked, f"SELECT id FROM {place} AND status <> 'deleted'")  # noqa: S608
+            afterwards.callback(_remove_all, system, asked, _finding(place))
         _end_work(system)
+
+
+def _finding(place: str) -> str:
+    return f"SELECT id FROM {place} AND status <> 'deleted'"  # noqa: S608
+
+
+def _remove_abandoned(system: BudStack) -> None:
+    """What is older than any scenario. Its clusters may be gone, so nothing is waited for in its order."""
+    marks = [one["mark"] for one in system.rows(_ABANDONED, LIFE_S)]
+
+    def look(_: Deadline) -> list[str]:
+        kinds = [(asked, _finding(place), mark) for asked, place in _THERE.items() for mark in marks]
+        due = [asked.format(one["id"]) for asked, finding, mark in kinds for one in system.rows(finding, mark)]
+        return [str(answer) for answer in system.ask_all([system.by(system.operator, one) for one in due], 1)]
+
+    reason = "Something that a killed run has left cannot be removed"
+    system.world.eventually(look, nothing_wrong("nothing left"), _REMOVED_S, reason)
 
 
 def _end_work(system: BudStack) -> None:

@@ -124,6 +124,15 @@ def test_work_goes_on_after_a_crash_fails_with_its_reason_and_never_changes_agai
     assert [secret for secret in (PASSWORD, "what-opens-the-cluster", token) if secret in logs] == []
 
 
+def test_a_cluster_that_is_gone_can_be_removed_with_the_models_that_wait_for_it(platform: Platform) -> None:
+    token, model = platform.log_in(OPERATOR)["access_token"], Customer(platform).model
+    removing = "UPDATE endpoint SET status = 'deleting' WHERE name = %s RETURNING cluster_id"
+    cluster = platform.rows(removing, model)[0]["cluster_id"]
+    assert platform.ask(f"POST /clusters/{cluster}/delete-workflow", token).json()["error"]["code"] == "in_use"
+    platform.rows("UPDATE cluster SET status = 'not_available' WHERE id = %s RETURNING id", cluster)
+    assert platform.ask(f"POST /clusters/{cluster}/delete-workflow", token).status_code == 200
+
+
 def test_without_the_database_people_are_told_so(platform: Platform) -> None:
     token = platform.log_in()["access_token"]
     platform.database.stop()

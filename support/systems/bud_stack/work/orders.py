@@ -13,6 +13,7 @@ from support.waiting import Unknown
 Order = Callable[[BudStack], Sequence[Work]]  # fills in the forms
 
 _NOWHERE = "https://127.0.0.1:1"  # whoever asks there is refused at once
+_SPARE = "bud/echo-spare"  # of one scenario alone, which removes it from the catalogue
 SLOW = "bud/echo-slow"  # answers one question at a time
 
 
@@ -61,6 +62,14 @@ def _models(uri: str = ORDINARY, users: Sequence[int] = (1,)) -> Order:
     return lambda system: [forms.for_model(system, system.customer, the_cluster(system), uri, one) for one in users]
 
 
+def _unused_model(system: BudStack) -> Sequence[Work]:
+    """Raises Unknown when somebody does use it."""
+    using = "SELECT e.name FROM endpoint e JOIN model ON model.id = model_id WHERE uri = %s AND e.status <> 'deleted'"
+    if others := system.rows(using, _SPARE):
+        raise Unknown(f"{others[0]['name']} uses {_SPARE}; what a killed run has left goes when it is ten minutes old")
+    return _models(_SPARE)(system)
+
+
 def _cluster(file: Callable[[targets.Target], str] = targets.Target.access_file) -> Order:
     return lambda system: [forms.for_cluster(system, target := targets.make(system), file(target))]
 
@@ -72,7 +81,7 @@ def _without_a_right(system: BudStack) -> Sequence[Work]:
 MODELS: Mapping[str, Order] = {
     "a model": _models(),
     "a model for eight users": _models(users=[8]),  # each instance serves four
-    "a model that nobody else uses": _models("bud/echo-spare"),
+    "a model that nobody else uses": _unused_model,
     "a model that starts slowly": _models("bud/echo-late"),
     "a damaged model": _models("bud/echo-damaged"),
     "a model that crashes": _models("bud/echo-crash"),

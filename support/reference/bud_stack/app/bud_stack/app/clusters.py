@@ -97,11 +97,11 @@ async def read(visit: Visit) -> Json:
 
 @page("POST /clusters/{id:uuid}/delete-workflow")
 async def delete(visit: Visit) -> Json:
-    """Unless a model is deployed there."""
+    """Unless a model is deployed there. In one that is away no removal of a model can end, and none is waited for."""
     caller = await visit.caller(admin=True)
     async with visit.means.store.rows() as rows:
         cluster = await rows.the("cluster", "SELECT * FROM cluster WHERE id = %s FOR UPDATE", visit.id)
-        await rules.demand_unused(rows, "cluster", visit.id)
+        await rules.demand_unused(rows, "cluster", visit.id, away=cluster["status"] == "not_available")
         inputs = {"cluster_id": str(cluster["cluster_id"])}
         workflow = await workflows.begin_removal(rows, caller, kinds.CLUSTER_DELETION, "cluster", cluster, inputs)
     await orders.insist(visit.means, workflow)

@@ -62,8 +62,8 @@ def codes_work_once() -> bool:
     return not sabotaged("one-time-codes-reusable")
 
 
-async def demand_unused(rows: Rows, kind: str, thing: Any) -> None:
-    """Raises Refusal 400 for a project, model or cluster with a deployment."""
-    using = f"SELECT 1 FROM endpoint WHERE {kind}_id = %s AND status <> 'deleted'"  # noqa: S608
-    if guarded() and await rows.first(using, thing):
+async def demand_unused(rows: Rows, kind: str, thing: Any, *, away: bool = False) -> None:
+    """Raises Refusal 400 for a project, model or cluster with a deployment; `away`: one that is not being removed."""
+    using = f"SELECT 1 FROM endpoint WHERE {kind}_id = %s AND status <> ALL(%s)"  # noqa: S608
+    if guarded() and await rows.first(using, thing, ["deleted", "deleting"] if away else ["deleted"]):
         raise Refusal(400, "in_use", f"This {kind} is still in use.")
