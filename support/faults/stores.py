@@ -1,4 +1,4 @@
-"""What happens to a store through its own door: somebody holds a lock in a database, or empties a cache."""
+"""What happens to a store through its own door: a lock is held, a cache is emptied, or lets its clients wait."""
 
 from __future__ import annotations
 
@@ -15,9 +15,12 @@ from support.cluster.client import Cluster
 from support.cluster.rights import Right
 from support.faults.base import LeavesNothing
 from support.faults.intents import ByItself, Remedy
+from support.faults.processes import Place, container_state
 from support.faults.proof import FaultFailed, seen
 from support.observers.run import ObserverError
+from support.waiting import Deadline
 
+Tell = Callable[[str, Sequence[str]], None]  # pod, command; raises ObserverError when the server does not answer
 _GETTING_S = 10.0  # seconds in which a lock is to be had, beside those for which it is held
 _HOLDERS = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND strpos(query, %s) > 0"
 
@@ -116,3 +119,71 @@ class CacheEmptied(LeavesNothing):
         if self.tell(["EXISTS", self._mark])[0]:
             raise FaultFailed(f"{self.pod} has not forgotten what it had")
         return f"{self.pod} has forgotten what it had"
+
+
+@dataclass(slots=True)
+class ClientsHeld:
+    """Redis answers nobody for `seconds`, its watchers neither; then it goes on by itself."""
+
+    places: Sequence[Place]
+    seconds: float
+    tell: Tell
+    kind: str = field(default="clients-held", init=False)
+
+    @property
+    def target(self) -> str:
+        """Which servers."""
+        return f"every client of {', '.join(map(str, self.places))}"
+
+    @property
+    def namespace(self) -> str:
+        """The namespace of the pods."""
+        return self.places[0].namespace
+
+    def rights(self) -> Sequence[Right]:
+        """None beyond those of every run: the servers themselves are told."""
+        return []
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The pods are ready."""
+        for place in self.places:
+            container_state(cluster, place, must_be_ready=True)
+        return "answering"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """The servers keep the time themselves."""
+        return [ByItself(f"the servers go on after {self.seconds:g} s")]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Tells them, one after the other."""
+        del cluster
+        for place in self.places:
+            self.tell(place.pod, ["CLIENT", "PAUSE", str(int(self.seconds * 1000)), "ALL"])  # milliseconds
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """None of them answers."""
+        del cluster, within
+        if answering := [str(place) for place in self.places if self._answers(place)]:
+            raise FaultFailed(f"{', '.join(answering)} still answers although everybody was to wait")
+        return f"{len(self.places)} servers let everybody wait"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Nothing to do: whoever lets everybody wait takes no order either."""
+        del cluster
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """They answer again."""
+        del cluster
+
+        def look(_: Deadline) -> list[str]:
+            return [str(place) for place in self.places if not self._answers(place)]
+
+        seen(look, equal_to([]), self.seconds + within, "Every server must answer again")
+        return "every server answers again"
+
+    def _answers(self, place: Place) -> bool:
+        try:
+            self.tell(place.pod, ["PING"])
+        except ObserverError:
+            return False
+        return True

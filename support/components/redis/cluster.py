@@ -10,9 +10,9 @@ from typing import Any
 from support.components.leaders import Leadership
 from support.components.workloads.workloads import Pod, Workload
 from support.faults.base import Fault
-from support.faults.held import ClientsHeld
 from support.faults.processes import unstoppable
 from support.faults.scripts import Processes
+from support.faults.stores import ClientsHeld
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers import bars
 from support.observers.observer import ObserverError, RedisAnswerError

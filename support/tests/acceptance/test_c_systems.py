@@ -12,7 +12,7 @@ from support.platforms import choice, delivery, kubectl, systems
 from support.platforms.base import Platform
 from support.platforms.sabotage import Saboteur, catalogue
 from support.progress import Steps
-from support.tests.acceptance import parts
+from support.tests import parts
 from support.tests.acceptance.conftest import HOLDFAST, SYSTEMS, Run
 
 pytestmark = pytest.mark.acceptance

@@ -157,9 +157,7 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
         one for part in document() if part.system == "bud-stack" and part.tag for one in part.promises
     ) == sorted(own)
     catalogue = yaml.safe_load((project_dir() / "support/reference/bud_stack/sabotages/catalogue.yaml").read_text())
-    assert own - {one for entry in catalogue for one in entry["must_fail"]} == {"BS-346"}, (
-        "there is no sidecar to break"
-    )
+    assert own - {one for entry in catalogue for one in entry["must_fail"]} == set()
 
 
 def test_what_a_scenario_makes_up_is_valid_unique_marked_with_its_run_and_removed() -> None:

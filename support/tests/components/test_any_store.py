@@ -23,10 +23,10 @@ from support.components.redis import memory
 from support.components.redis.cluster import Redis, agrees_on_one_master
 from support.components.traffic import Traffic
 from support.errors import ExitCode, Refusal
-from support.faults.held import ClientsHeld
 from support.faults.processes import Place, ProcessesFrozen
 from support.faults.proof import FaultFailed
 from support.faults.sizes import InstancesStopped
+from support.faults.stores import ClientsHeld
 from support.limits import Limits
 from support.observers.attempts import Attempt
 from support.observers.observer import RedisAnswerError

@@ -16,7 +16,7 @@ from support.waiting import Unknown
 
 VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
 FOR_SOME_TIME = re.compile(r" for \d+ \w+$")
-MEASURED = re.compile(r" answers \d+ \w+ late for ")  # a sentence of its own, with any number
+OWN_SENTENCE = re.compile(r" answers \d+ \w+ late for |^the application gets ")  # sentences of their own
 NO_WORLD: Any = None  # nobody may touch it
 
 
@@ -26,7 +26,7 @@ def happenings() -> Iterator[tuple[str, Victim, str]]:
         feature: Any = read(file)
         for step in (step for scenario in feature.walk_scenarios() for step in scenario.steps):
             hit = next((one for one in VICTIMS if step.name.startswith(f"{one.name} ")), None)
-            if step.step_type == "when" and hit and not MEASURED.search(step.name):
+            if step.step_type == "when" and hit and not OWN_SENTENCE.search(step.name):
                 yield step.name, hit, step.name.removeprefix(f"{hit.name} ")
 
 

@@ -29,13 +29,13 @@ from support.tests.fakes.shop_profile import SHOP
 from support.waiting import Deadline
 
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
-# The last name alone is that of a component rather than of a system.
-_MODULES = {
-    name: ".".join(file.relative_to(project_dir()).with_suffix("").parts)
-    for folder in ("systems", "components")
-    for file in (project_dir() / "support" / folder).rglob("*.py")
+# Of several with one name the first is meant that has what is asked for: that of a component before that of a system.
+_MODULES = [
+    (name, ".".join(file.relative_to(project_dir()).with_suffix("").parts))
+    for folder in ("components", "systems")
+    for file in sorted((project_dir() / "support" / folder).rglob("*.py"))
     for name in (file.stem, f"{file.parent.name}/{file.stem}")
-}
+]
 _SHORT_S = 0.05  # for every wait: a fake does not change by itself
 
 
@@ -131,7 +131,8 @@ class ControlWorld:
         elif head in ("installation", "incident"):
             self._put(getattr(self, head), [*path, last], value)
         else:
-            module = importlib.import_module(_MODULES[head])
+            named = (importlib.import_module(whole) for name, whole in _MODULES if name == head)
+            module = next(one for one in named if hasattr(one, last))
             real = getattr(module, last)
             fake = _telling(value) if callable(real) else value
             self._patches.append(patch.object(module, last, fake))

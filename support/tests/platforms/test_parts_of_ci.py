@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from support.platforms import systems
-from support.tests.acceptance.parts import GENERAL, SYSTEMS, part_of
+from support.tests.parts import GENERAL, SYSTEMS, part_of
 
 
 @pytest.mark.parametrize(

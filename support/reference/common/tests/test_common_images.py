@@ -15,7 +15,7 @@ LISTS = sorted((COMMON / "requirements").glob("*.txt"))
 
 @pytest.mark.parametrize("name", IMAGES)
 def test_an_image_copies_what_it_is_given_and_nothing_else(name: str) -> None:
-    entry = IMAGES[name]
+    entry = {"files": {}} | IMAGES[name]
     assert all((COMMON / source).exists() for source in entry["files"].values())
     text = (COMMON / entry["containerfile"]).read_text()
     copied = {word for line in re.findall(r"^COPY (?:--\S+ )?(.*) \S+$", text, re.MULTILINE) for word in line.split()}

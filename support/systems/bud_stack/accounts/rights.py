@@ -7,7 +7,6 @@ import secrets
 import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from datetime import UTC, datetime
 
 from support.clients.http import Call
 from support.components.refusals import Tried
@@ -124,7 +123,7 @@ VISITOR = {
 
 def _internal() -> Mapping[str, Sequence[tuple[str, object, int]]]:
     """Each function with a body that can do no harm, and the status that a service gets for it."""
-    nobody, period = str(uuid.uuid4()), {"from_date": datetime.now(UTC).isoformat()}
+    nobody, period = str(uuid.uuid4()), {"from_date": "2100-01-01T00:00:00Z"}  # without any records
     wish = {
         "pretrained_model_uri": forms.ORDINARY,
         "input_tokens": 1,

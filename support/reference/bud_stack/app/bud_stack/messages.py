@@ -46,6 +46,11 @@ def entry(topic: str, name: str, data: Any) -> dict[str, Any]:
     return {"name": topic, "fields": {"data": to_json(event)}, "maxlen": KEPT}
 
 
+def confirms_at_once() -> bool:
+    """Whether a message counts as handled as soon as it has come."""
+    return bool(sabotaged("acknowledge-before-handling"))
+
+
 class Reader:
     """Hands each message of a topic to one instance of a service, and again until it was handled.
 
@@ -73,7 +78,7 @@ class Reader:
 
     async def _take(self, one: Entry) -> None:
         place, fields = one
-        if sabotaged("acknowledge-before-handling"):
+        if confirms_at_once():
             await self._cache.xack(self._topic, self._group, place)
         try:
             event = json.loads(fields["data"])

@@ -7,9 +7,8 @@ from uuid import UUID
 from pydantic import BaseModel
 from ref_common import log
 from ref_common.errors import Refusal
-from ref_common.sabotage import sabotaged
 
-from bud_stack import kinds, sidecar, web
+from bud_stack import kinds, messages, sidecar, web
 from bud_stack.app import rules, tables
 from bud_stack.app.means import Form, Means, Visit, page
 from bud_stack.kinds import COMPLETED, FAILED, STARTED, TERMINATED
@@ -132,7 +131,7 @@ async def notified(visit: Visit) -> Json:
     try:
         await handle(visit.means, event.id, event.data)
     except Refusal:
-        if not sabotaged("acknowledge-before-handling"):
+        if not messages.confirms_at_once():
             raise
     except (LookupError, TypeError, ValueError) as error:
         log.event("message_set_aside", "a message cannot be read", logging.WARNING, entry=event.id)
