@@ -115,6 +115,7 @@
   origin: published product
   steps: [{switch: failures-swallowed}]
   restart: [Deployment/budapp]
+  spoils_data: true
 - id: BS-S-17
   kind: switch
   change: "cancel-only-marks: budcluster confirms a cancellation and goes on working"
@@ -187,6 +188,7 @@
   origin: general
   steps: [{switch: acknowledge-before-handling}]
   restart: [Deployment/budapp, Deployment/budmetrics]
+  spoils_data: true
 - id: BS-S-28
   kind: switch
   change: "invocation-repeated: budapp sends every order to the cluster service twice, as two orders"

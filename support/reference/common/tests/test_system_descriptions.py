@@ -43,9 +43,7 @@ class System:
     def told(self, container: Object) -> set[str]:
         """Names in the environment of a program; without `envFrom` it is told all settings by a patch."""
         maps = {one["metadata"]["name"]: one["data"] for one in self.of_kind("ConfigMap")}
-        settings = [
-            name for name, data in maps.items() if name != "fault-proxy" and "".join(data).isupper()
-        ]  # no files
+        settings = {name for name, data in maps.items() if "".join(data).isupper()} - {"fault-proxy"}  # not files
         named = [source["configMapRef"]["name"] for source in container.get("envFrom", [])] or settings
         return {one["name"] for one in container.get("env", [])} | {key for name in named for key in maps[name]}
 
