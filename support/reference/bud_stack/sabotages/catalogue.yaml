@@ -263,6 +263,7 @@
   origin: own
   steps: [{switch: workflows-forgotten}]
   restart: [Deployment/budcluster]
+  spoils_data: true
 - id: BS-S-52
   kind: live
   change: "setting STATUS_SYNC_S=3600: budcluster looks at clusters and deployed models once an hour"
