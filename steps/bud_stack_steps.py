@@ -145,6 +145,13 @@ def unserved_were_told(context: BehaveContext, limit: Duration) -> None:
     expect(refused, customers.were_told_why(limit), "Customers were not told clearly why they are not served")
 
 
+@then("it shows within {limit:Duration} that every part works")
+def health_is_good(context: BehaveContext, limit: Duration) -> None:
+    """Each has done a piece of its real work."""
+    seen = context.world.things.get(health.Health)
+    expect(seen, health.finds_all_working(limit), "Not every part of the platform works")
+
+
 @then("it names the {one:Part} and the {other:Part}, and nothing else")
 def health_names_both(context: BehaveContext, one: str, other: str) -> None:
     """Whatever their status pages say."""
@@ -179,7 +186,7 @@ def there_are_two_clusters(context: BehaveContext) -> None:
     suggestions.add_two_clusters(platform_of(context.world))
 
 
-@given("every service is at rest")
+@given("no service is starting or stopping")
 def services_are_at_rest(context: BehaveContext) -> None:
     """So a failure can come at the very moment that the scenario names."""
     troubles.await_rest(context.world)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Generic, Protocol, TypeVar
+from typing import Generic, Protocol, TypeVar, cast
 
 from hamcrest.core.matcher import Matcher
 from hamcrest.core.string_description import StringDescription
@@ -235,7 +235,8 @@ class _Look(Generic[T]):
             self.timeline.add(self.elapsed, f"({error})")
             return
         self._error = None
-        self.timeline.add(self.elapsed, str(self.last))
+        told = isinstance(self.last, list) and self.last and all(isinstance(one, str) for one in self.last)
+        self.timeline.add(self.elapsed, "; ".join(cast(list[str], self.last)) if told else str(self.last))
         right = self._matcher.matches(self.last)
         self._right_since = min(self._right_since, self._clock.now()) if right else float("inf")
 

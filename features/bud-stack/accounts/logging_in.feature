@@ -58,7 +58,7 @@ Feature: Logging in
 
     @BS-126 @critical
     Scenario Outline: A session ends everywhere when the customer <leaves>
-      The old session stays ended, also after a new log-in.
+      "It" is a look at the profile: with the old session, with a new one, and with the old one again.
 
       When the customer <leaves>
       Then it is refused everywhere within 1 second because nobody is logged in

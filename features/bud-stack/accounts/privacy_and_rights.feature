@@ -19,7 +19,7 @@ Feature: Privacy and rights
     Scenario Outline: A visitor stays an ordinary customer who <claims>
       Only administrators may see the list of users, add a cluster, and remove a model from the catalogue.
 
-      When a visitor <claims>, and tries what only they may do
+      When a visitor <claims>, and tries what only administrators may do
       Then it is refused because only administrators may do it
       And the database has the account exactly as confirmed
       And the customer can log in within 1 second

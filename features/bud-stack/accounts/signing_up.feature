@@ -63,6 +63,8 @@ Feature: Customer accounts
 
     @BS-144
     Scenario: The new password works, and the old password and the old sessions do not
+      The first refusal is that of an old session, the second that of a log-in with the old password.
+
       When the customer replaces the password with a mailed code
       Then it is refused everywhere within 1 second because nobody is logged in
       And it is refused because the address or the password is wrong

@@ -91,6 +91,8 @@ Feature: Deploying models
 
     @BS-266 @critical @needs.own.clusters
     Scenario: A removed model stops answering, and its past usage is still shown
+      The customer asks it questions before and after its removal.
+
       Given the operator has deployed a model
       When the operator removes the model
       Then it is refused everywhere within 5 seconds because there is no such model
@@ -103,7 +105,7 @@ Feature: Deploying models
     @BS-266 @needs.own.clusters
     Scenario: Nothing can be removed that a running model needs
       Given the operator has deployed a model that nobody else uses
-      When the operator tries to remove its cluster, its project and its entry in the catalogue
+      When the operator tries to remove the model's cluster, project and entry in the catalogue
       Then it is refused because it is still in use
       And nothing stored has changed
       But it is accepted once the model is removed

@@ -7,7 +7,7 @@ Feature: Crashes and releases of the platform for models
 
     @BS-401 @critical @disruptive @needs.own.clusters
     Scenario Outline: The operator <orders>, and the cluster service is lost at <milestone>
-      Given every service is at rest
+      Given no service is starting or stopping
       When the operator <orders>
       And the work has come as far as <milestone>
       And an instance of the cluster service is killed without warning
@@ -23,7 +23,7 @@ Feature: Crashes and releases of the platform for models
 
     @BS-401 @disruptive @needs.own.clusters
     Scenario: A failed model is cleaned up although the cluster service is lost meanwhile
-      Given every service is at rest
+      Given no service is starting or stopping
       When the operator deploys a model that only answers with errors
       And the work has come as far as the clean-up
       And an instance of the cluster service is killed without warning
@@ -34,7 +34,7 @@ Feature: Crashes and releases of the platform for models
     @BS-401 @disruptive @needs.own.clusters
     Scenario: A model is removed although the cluster service is lost meanwhile
       Given the operator has deployed a model
-      And every service is at rest
+      And no service is starting or stopping
       When the operator removes the model
       And an instance of the cluster service is killed without warning
       Then the work goes on within 30 seconds, and no finished step is repeated
@@ -93,6 +93,7 @@ Feature: Crashes and releases of the platform for models
       And no customer was turned away
 
   Rule: The platform shows what has become of a model and of its cluster
+    "The model" and "the cluster" are the first ones. The other customer must notice nothing.
 
     Background:
       Given the operator has deployed a model

@@ -19,7 +19,7 @@ Feature: Outages of database and cache
 
     @BS-405 @destructive @needs.own.clusters
     Scenario: A model is deployed although the database crashes meanwhile
-      Given every service is at rest
+      Given no service is starting or stopping
       When the operator deploys a model that starts slowly
       And the database crashes
       Then the work is completed within 90 seconds

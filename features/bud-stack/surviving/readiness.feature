@@ -8,7 +8,7 @@ Feature: Readiness of the platform for models
     @BS-602 @smoke @critical
     Scenario: Every part of the platform does a piece of its real work
       When the health of the platform is looked up
-      Then every answer comes within 60 seconds
+      Then it shows within 60 seconds that every part works
 
     @BS-602 @disruptive @needs.fault_proxy
     Scenario: Two parts that do no work are both named

@@ -52,6 +52,8 @@ Feature: Services working together
 
     @BS-342 @disruptive @needs.own.clusters @needs.own.fault_account
     Scenario Outline: Questions are answered, and recorded later, when <failure>
+      Only the look at the usage is refused; no question is.
+
       Given the operator has deployed a model
       And customers are asking questions
       When <failure> for 15 seconds
@@ -69,7 +71,7 @@ Feature: Services working together
 
     @BS-345 @disruptive @needs.own.clusters @needs.own.fault_account
     Scenario Outline: No step is lost when <failure>
-      Given every service is at rest
+      Given no service is starting or stopping
       When the operator deploys a model that starts slowly
       And <failure> for 15 seconds
       Then every step is reported within 30 seconds after the failure has ended

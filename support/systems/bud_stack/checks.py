@@ -159,4 +159,5 @@ def demand_refused_soon(world: World, limit: float, reason: Reason) -> None:
 
 def demand_worked(answers: Sequence[Answer]) -> None:
     """Raises Broken when something is refused before there is any reason for it."""
-    expect(not_accepted(answers), nothing_wrong("a success"), "It did not even work before")
+    reason = "A valid session or key was refused before anything was withdrawn"
+    expect(not_accepted(answers), nothing_wrong("a success"), reason)

@@ -5,11 +5,10 @@ from __future__ import annotations
 import secrets
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, ClassVar
+from typing import Any
 
 from support.clients.http import Answer, Call
 from support.clients.sql import QuestionFailed
-from support.components.looked_up import Answers
 from support.components.postgres import tables
 from support.evidence.attach import attach_table
 from support.matchers import ComplaintMatcher, without_complaints
@@ -57,7 +56,9 @@ def _cache(system: BudStack) -> Sequence[str]:
 
 _WISH = {"pretrained_model_uri": ORDINARY, "input_tokens": 1, "output_tokens": 1, "concurrency": 1, "debug": True}
 _TOTAL = {"from_date": "2100-01-01T00:00:00Z", "metrics": ["total_requests"]}  # a period without records costs nothing
-CHECKS: Mapping[str, Check] = {
+CHECKS: Mapping[str, Check] = {  # the stores first: where one of them fails, that is the cause of the rest
+    "database": _database,
+    "cache": _cache,
     platform.APPLICATION: lambda system: _tells(system.ask(system.logging_in(system.operator)), "token"),
     platform.GATEWAY: _gateway,
     platform.CLUSTER_SERVICE: _inside(platform.CLUSTER_SERVICE, "GET /cluster/inventory", "clusters"),
@@ -66,21 +67,18 @@ CHECKS: Mapping[str, Check] = {
     platform.USAGE_SERVICE: lambda system: _tells(
         system.ask(system.by(system.operator, "POST /metrics/aggregated", _TOTAL)), "summary.total_requests"
     ),
-    "database": _database,
-    "cache": _cache,
 }
 
 
 @dataclass(frozen=True, slots=True)
-class Health(Answers):
+class Health:
     """What is wrong with each part, and the seconds that all checks together took."""
 
-    unserved: ClassVar[str] = "Not every part of the platform works"
     wrong: Mapping[str, Sequence[str]]
     seconds: float
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """See Answers."""
+        """Each part that does not work, and a check that took longer than `limit` seconds."""
         found = [f"the {part}: {text}" for part, texts in self.wrong.items() for text in texts]
         return found + ([f"the whole check took {self.seconds:.1f} s"] if self.seconds > limit else [])
 
@@ -99,6 +97,11 @@ def look_up(world: World) -> Health:
         [(part, "; ".join(told) or "works") for part, told in wrong.items()],
     )
     return Health(wrong, SYSTEM_CLOCK.now() - begun)
+
+
+def finds_all_working(limit: float) -> ComplaintMatcher[Health]:
+    """Matches when nothing is wrong with any part, and all checks together took at most so many seconds."""
+    return without_complaints(f"every part at work, checked within {limit:g} s", lambda seen: seen.trouble(limit))
 
 
 def names_exactly(parts: Collection[str]) -> ComplaintMatcher[Health]:

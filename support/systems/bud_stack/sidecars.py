@@ -20,9 +20,12 @@ _HEALTHY = 204
 _KEPT_S = "60"  # after which a stored value goes by itself
 # A sidecar keeps values only for the program beside it. Arguments: an address, and a body if there is one.
 _BESIDE = """
-import sys, urllib.request
+import sys, urllib.error, urllib.request
 asked = urllib.request.Request(sys.argv[1], sys.argv[2].encode() or None, {"content-type": "application/json"})
-print(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(asked, timeout=3).read().decode())
+try:
+    print(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(asked, timeout=3).read().decode())
+except urllib.error.HTTPError as refusal:
+    print(refusal.read().decode())
 """
 
 
@@ -42,12 +45,14 @@ class Sidecars(Agreement, Answers):
     broken: ClassVar[str] = "A sidecar is not as agreed"
     agreed: Dapr
     seen: Mapping[str, Sidecar]
+    refusal: str = ""  # with which the first has not stored the value
 
     def differences(self) -> Sequence[str]:
         """See Agreement."""
         told = [one.metadata.json() or {} for one in self.seen.values()]
         topics = sorted({one["topic"] for metadata in told for one in metadata.get("subscriptions", ())})
-        found = [f"{name} {text}" for name, one in self.seen.items() for text in self._wrong(one)]
+        found = [f"the store for values has refused to keep one: {self.refusal}"] if self.refusal else []
+        found += [f"{name} {text}" for name, one in self.seen.items() for text in self._wrong(one)]
         return found + ([f"they subscribe to {topics}"] if topics != sorted(self.agreed.topics) else [])
 
     def _wrong(self, one: Sidecar) -> Iterator[str]:
@@ -88,11 +93,12 @@ def look_up(world: World) -> Sidecars:
         f"hf-{secrets.token_hex(6)}",
         secrets.token_hex(6),
     )
-    _beside(system, *pods[0], state, json.dumps([{"key": key, "value": value, "metadata": {"ttlInSeconds": _KEPT_S}}]))
+    kept = [{"key": key, "value": value, "metadata": {"ttlInSeconds": _KEPT_S}}]
+    refusal = _beside(system, *pods[0], state, json.dumps(kept)).strip()
     seen = {}
     for part, pod in pods:
         health, metadata = (
             system.observer.ask_http(f"http://{pod.ip}:{agreed.port}/v1.0/{page}") for page in ("healthz", "metadata")
         )
         seen[pod.name] = Sidecar(health, metadata, value in _beside(system, part, pod, f"{state}/{key}"))
-    return Sidecars(agreed, seen)
+    return Sidecars(agreed, seen, refusal)

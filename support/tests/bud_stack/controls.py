@@ -152,6 +152,7 @@ _OF_PEOPLE = {
         Refusals(_tries("fail", 503, "database_unavailable")),
         Refusals(_tries("info", 500, "internal_error")),
     ),
+    "working parts of the platform": thing(health.Health({"cache": []}, 1), health.Health({"cache": ["full"]}, 1)),
     "health check of the platform": thing(
         health.Health({"simulator": ["500"], "usage service": ["500"], "cache": []}, 1),
         health.Health({"simulator": ["500"], "usage service": [], "cache": []}, 1),

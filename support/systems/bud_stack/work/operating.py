@@ -119,5 +119,5 @@ DEEDS: Mapping[str, Deed] = {
     "cancels the work": cancel,
     "removes the model": _remove,
     "removes the model again": _remove_again,
-    "tries to remove its cluster, its project and its entry in the catalogue": _remove_used,
+    "tries to remove the model's cluster, project and entry in the catalogue": _remove_used,
 }

@@ -16,6 +16,7 @@ from support.components.workloads.workloads import Pod, read_pod
 from support.observers.strangers import Strangers, remove_left
 from support.systems.bud_stack.checks import nothing_wrong, often
 from support.systems.bud_stack.platform import BudStack
+from support.waiting import Unknown
 
 MARK, MODEL = "bud-cluster-config", "bud.dev/endpoint"  # the ConfigMap of the platform, and the label with a name
 OBJECTS = ("deployments", "services", "configmaps")  # of a deployed model
@@ -103,7 +104,12 @@ def access_file(server: str, namespace: str, authority: str, token: str) -> str:
 
 
 def make(system: BudStack, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequence[str] = _MANAGING) -> Target:
-    """A new one. It is a home of strangers, so whoever looks for what killed runs have left finds it."""
+    """A new one. It is a home of strangers, so whoever looks for what killed runs have left finds it.
+
+    Raises Unknown where the profile does not allow it.
+    """
+    if not system.own.clusters:
+        raise Unknown("the profile allows no `clusters`; write @needs.own.clusters above the scenario")
     cluster, undo = system.cluster, list[Callable[[], None]]()
     if system.world.suite.once.first("remove the clusters of killed runs"):
         remove_left(cluster)

@@ -138,6 +138,15 @@ Feature: Sentences about the platform for models can fail
       | well   |
       | broken |
 
+  Scenario Outline: The working parts of the platform
+    Given a shop whose "working parts of the platform" is "<state>"
+    Then it shows within 60 seconds that every part works
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
   Scenario Outline: The health check of the platform
     Given a shop whose "health check of the platform" is "<state>"
     Then it names the simulator and the usage service, and nothing else
