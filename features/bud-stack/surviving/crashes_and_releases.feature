@@ -93,7 +93,7 @@ Feature: Crashes and releases of the platform for models
       And no customer was turned away
 
   Rule: The platform shows what has become of a model and of its cluster
-    "The model" and "the cluster" are the first ones. The other customer must notice nothing.
+    Only the first model and its cluster are hit. Those of the other customer must go on.
 
     Background:
       Given the operator has deployed a model
