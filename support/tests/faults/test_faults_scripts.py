@@ -41,7 +41,7 @@ def state(pid: int) -> str:
 
 
 def test_a_frozen_process_goes_on_by_itself(sleeper: subprocess.Popen[bytes]) -> None:
-    told = run(scripts.freeze([Processes.CACHE], 0.5), sleeper.pid)
+    told = run(scripts.freeze([Processes.CACHE], 5.0), sleeper.pid)  # seconds: the stop must come before its end
     assert told.returncode == 0, told.stderr
     assert told.stdout.split() == [str(sleeper.pid)]
     assert state(sleeper.pid) == "T"
@@ -49,7 +49,7 @@ def test_a_frozen_process_goes_on_by_itself(sleeper: subprocess.Popen[bytes]) ->
     def look(_: Deadline) -> str:
         return state(sleeper.pid)
 
-    # It comes after half a second; on a busy machine the shell that brings it starts late.
+    # It comes after five seconds; on a busy machine the shell that brings it starts late.
     eventually(look, equal_to("S"), 20.0, "the end that was armed before the stop")
 
 
