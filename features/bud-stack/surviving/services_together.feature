@@ -82,7 +82,7 @@ Feature: Services working together
         | every instance of the application is stopped |
         | the record of the work is locked             |
 
-    @BS-345 @smoke @needs.own.clusters
+    @BS-345 @needs.own.clusters
     Scenario: Unreadable messages change nothing, and hold up no others
       Given the operator has added a cloud model
       When the application gets two unreadable messages
