@@ -82,11 +82,16 @@ Feature: Services working together
         | every instance of the application is stopped |
         | the record of the work is locked             |
 
-    @BS-345 @needs.own.clusters
-    Scenario: Unreadable messages change nothing, and hold up no others
+    @BS-345 @smoke
+    Scenario: Unreadable messages are set aside, and change nothing
       Given the operator has added a cloud model
       When the application gets two unreadable messages
       Then both are set aside within 30 seconds
       And nothing stored has changed
-      When the operator adds a cluster
+
+    @BS-345 @needs.own.clusters
+    Scenario: Unreadable messages hold up no others
+      Given the operator has added a cloud model
+      When the application gets two unreadable messages
+      And the operator adds a cluster
       Then the work is completed within 30 seconds
