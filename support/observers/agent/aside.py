@@ -61,8 +61,9 @@ class Aside:
         """Ends the process, and with it what it had kept."""
         if self._reading is not None:
             self._reading.cancel()
-        if self._process is not None and self._process.returncode is None:
-            self._process.kill()
+        if self._process is not None:
+            # `kill` would leave the pipes to the loop, which may end first; asyncio has no public way to close them.
+            self._process._transport.close()  # type: ignore[attr-defined]
 
     def _tell(self, line: str) -> None:
         assert self._process is not None

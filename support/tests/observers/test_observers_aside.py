@@ -29,7 +29,9 @@ def probe(port: int) -> Aside:
 async def ended(made: Aside) -> None:
     made.close()
     assert made._process is not None
-    await made._process.communicate()  # also its pipes are closed then, while there is a loop to do it
+    assert made._process.stdin is not None
+    assert made._process.stdin.is_closing(), "at once: the loop may end next"
+    assert await made._process.wait() == -signal.SIGKILL
 
 
 def in_time(work: Coroutine[Any, Any, None]) -> None:

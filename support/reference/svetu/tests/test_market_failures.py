@@ -209,14 +209,15 @@ def test_one_tour_runs_more_than_80_percent_of_what_connects_the_two_sides(marke
     market.proxy.set("listings", "none")
     until(lambda: told(measured.listing(1, INVITED))[2] is None)
     measured.process.send_signal(signal.SIGUSR1)
-    shares = dict(re.findall(r"(\w+)\.py .* (\d+)%", until(lambda: _report(measured))))
+    shares = until(lambda: _shares(measured))
     assert sorted(shares) == ["client", "metrics", "router"]
     assert min(map(int, shares.values())) > 80, shares
     measured.kill()
 
 
-def _report(measured) -> str:
-    """What `coverage` says of the three modules; empty while there is nothing."""
+def _shares(measured) -> dict[str, str]:
+    """Per cent of the three modules that have run; empty until `coverage` has written them down."""
     modules = ",".join(f"*/monolith/{name}.py" for name in ("client", "metrics", "router"))
     command = [PYTHON, "-m", "coverage", "report", f"--include={modules}"]
-    return subprocess.run(command, env=measured.settings, capture_output=True, text=True, check=False).stdout
+    report = subprocess.run(command, env=measured.settings, capture_output=True, text=True, check=False).stdout
+    return dict(re.findall(r"(\w+)\.py .* (\d+)%", report))
