@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from behave.formatter.steps import StepsUsageFormatter
 from behave.matchers import ParseMatcher
 
-from support.running.vocabulary import all_victims
+from support.running.vocabulary import all_victims, closed_lists
 
 _ORDER = ("given", "when", "then")
 _TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # not everything can happen to everybody
@@ -20,7 +20,7 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
     """A formatter of `behave --dry-run` over all features; a sentence that no feature uses is said to be so.
 
     With `-D about=WORDS` it shows only what has to do with these words; the name of a folder of features, such as
-    `postgres`, stands for all that is used there, too.
+    `postgres`, stands for all that is used there, too. The name of a system leaves out the words of the others.
     """
 
     name = "steps.examples"
@@ -30,15 +30,16 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
         """Writes it, in the order of the words Given, When, Then; then the words for the gaps in the sentences."""
         about = str(self.config.userdata.get("about", "")).lower()
         types: set[str] = set()
+        fitting = _fitting(about)
         for kind in _ORDER:
             for definition in sorted(self.step_registry.steps[kind], key=lambda one: one.pattern):
                 used = self.step_usage_database.get(definition, [])
                 there = [step for step in used if f"features/{about}/" in step.location.filename]
                 entry, own = _entry(kind, definition, there or used), re.findall(r":(\w+)\}", definition.pattern)
-                if there or about in "\n".join([entry, *_fitting(own)]).lower():
+                if there or about in "\n".join([entry, *fitting(own)]).lower():
                     self.stream.write(entry)
                     types.update(own)
-        self.stream.write("\n".join(_fitting(sorted(types))) if types else f'No sentence is about "{about}".\n')
+        self.stream.write("\n".join(fitting(sorted(types))) if types else f'No sentence is about "{about}".\n')
 
 
 def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
@@ -48,12 +49,14 @@ def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
     return "\n".join([*lines, f"    {example}", "", ""])
 
 
-def _fitting(types: Iterable[str]) -> Iterator[str]:
-    """For each of the types a paragraph with its words, or with an example where there are too many of them."""
-    for name in types:
-        kind = ParseMatcher.TYPE_REGISTRY.get(name)
-        words = getattr(kind, "words", None) or [inspect.getdoc(kind)]
-        if name == "Victim":
-            words = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims()]
-        if name not in _TOLD_WITH_VICTIMS:
+def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
+    """Gives for each of some types a paragraph with its words, or with an example where there are too many of them."""
+    lists: dict[str, Iterable[str]] = {**closed_lists(system)}
+    lists["Victim"] = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims(system)]
+
+    def paragraphs(types: Iterable[str]) -> Iterator[str]:
+        for name in (one for one in types if one not in _TOLD_WITH_VICTIMS):
+            words = lists.get(name) or [inspect.getdoc(ParseMatcher.TYPE_REGISTRY.get(name))]
             yield "\n".join([f"{name} is one of", *(f"    {word}" for word in words), ""])
+
+    return paragraphs

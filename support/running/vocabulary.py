@@ -10,6 +10,7 @@ from typing import TypeVar
 import behave
 import parse
 
+from support.clients import jwt
 from support.components import incident, lookups, network_policies, nodes, refusals, served, single_roles, stores
 from support.components.calls import counted, disturbed
 from support.components.completeness import WEBSITE, WHOLE_SYSTEM
@@ -110,27 +111,44 @@ def _one_of(words: Mapping[str, Meaning]) -> object:
     def convert(text: str) -> Meaning:
         return words[text]
 
-    convert.words = tuple(words)  # for the list of all sentences
     return convert
 
 
 # Names under which customers may visit the shop; the entrance has one of its own.
 NAMES = {"its public name": "", "an unknown name": "nobody.invalid"}
+_WORDS = {
+    "bud-stack": bud_stack.WORDS,
+    "hello-dd": hello_dd.WORDS,
+    "jewelry-shop": jewelry_shop.WORDS,
+    "persys-cloud": persys_cloud.WORDS,
+    "svetu": svetu.WORDS,
+}
+_VICTIMS = {
+    "bud-stack": bud_stack_victims.OWN,
+    "hello-dd": hello_dd_victims.OWN,
+    "persys-cloud": persys_cloud_victims.OWN,
+    "jewelry-shop": victims.OWN,
+}
 
 
-def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
+def _meant(system: str) -> list[str]:
+    """That system, where it is one with words of its own; else all of them."""
+    return [system] if system in _WORDS else list(_WORDS)
+
+
+def _of_all(system: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
     """What the features of any system may say, in the form that the words of each system have."""
-    hit = all_victims()
+    hit, named = all_victims(system), parts(system)
     return {
-        "Part": parts(),
-        "Complete": [*parts(), WHOLE_SYSTEM, WEBSITE],
+        "Part": named,
+        "Complete": [*named, WHOLE_SYSTEM, WEBSITE],
         "Doing": list(visitors.DOING),
         "Site": ["shop", WEBSITE],
         "Group": [served.SERVED],
         "Back": incident.BACK,
         # How many of those who want the same are served at the same time; 0: all of them.
         "Timing": {"at the same moment": 0, "one after the other": 1},
-        "Subject": leaders(),
+        "Subject": leaders(system),
         "Subjects": lookups.SUBJECTS,
         "Callers": network_policies.CALLERS,
         "Targets": network_policies.TARGETS,
@@ -148,48 +166,49 @@ def _of_all() -> Mapping[str, Mapping[str, object] | Iterable[str]]:
             "value": durability.kept_value,
         },
         "Reason": list(refusals.OF_THE_PLATFORM),
+        "Credentials": list(jwt.FORGERIES),
         "Thing": {"sale": Sale},
         "Name": NAMES,
-        "Release": rollout.releases(parts()),
+        "Release": rollout.releases(named),
         "Used": uses.USES,
         "Readable": secrecy.PLACES,
         "Demand": quota.demands(),
     }
 
 
-def _closed_lists() -> dict[str, dict[str, object]]:
-    """For each kind of gap in a sentence the words of all systems; a word without a meaning stands for itself."""
+def closed_lists(system: str = "") -> dict[str, dict[str, object]]:
+    """For each kind of gap in a sentence the words of a system, or of all; one without a meaning stands for itself."""
     found: dict[str, dict[str, object]] = {}
-    for lists in (_of_all(), bud_stack.WORDS, hello_dd.WORDS, jewelry_shop.WORDS, persys_cloud.WORDS, svetu.WORDS):
+    for lists in (_of_all(system), *(_WORDS[name] for name in _meant(system))):
         for kind, words in lists.items():
             told = words if isinstance(words, Mapping) else {word: word for word in words}
             found.setdefault(kind, {}).update(told)
     return found
 
 
-def shipped_and_chosen() -> Iterator[Profile]:
-    """The profiles that are shipped, and those of this run."""
-    for name in {*known_profiles(), *profile_names()}:
+def shipped_and_chosen(system: str = "") -> Iterator[Profile]:
+    """The profiles that are shipped, and those of this run; for the name of a shipped system only its own."""
+    for name in [system] if system in _WORDS else {*known_profiles(), *profile_names()}:
         with contextlib.suppress(Refusal):  # the run is refused with it in a moment, by whoever needs the profile
             yield load_profile(name)
 
 
-def parts() -> dict[str, str]:
+def parts(system: str = "") -> dict[str, str]:
     """What has instances, by the name that a profile gives it."""
-    return {entry: entry for profile in shipped_and_chosen() for entry in profile.entries}
+    return {entry: entry for profile in shipped_and_chosen(system) for entry in profile.entries}
 
 
-def leaders() -> dict[str, lookups.LookUp]:
+def leaders(system: str) -> dict[str, lookups.LookUp]:
     """The leader of each store that has one."""
-    stores = {name for profile in shipped_and_chosen() for name in (*profile.postgres, *profile.redis)}
+    stores = {name for profile in shipped_and_chosen(system) for name in (*profile.postgres, *profile.redis)}
     return {f"the leader of the {name}": lookups.leader_of(name) for name in stores}
 
 
-def all_victims() -> list[Victim]:
+def all_victims(system: str = "") -> list[Victim]:
     """Everything that a feature can let something happen to: what any system has, and what each has of its own."""
-    called = {name for profile in shipped_and_chosen() if profile.fault_proxy for name in profile.fault_proxy.routes}
-    own = [*bud_stack_victims.OWN, *hello_dd_victims.OWN, *persys_cloud_victims.OWN, *victims.OWN]
-    return [*general(parts()), *disturbed.victims(sorted(called)), *own]
+    called = {name for one in shipped_and_chosen(system) if one.fault_proxy for name in one.fault_proxy.routes}
+    own = [victim for name in _meant(system) for victim in _VICTIMS.get(name, ())]
+    return [*general(parts(system)), *disturbed.victims(sorted(called)), *own]
 
 
 def register() -> None:
@@ -203,5 +222,5 @@ def register() -> None:
         Company=_company,
         Goods=_goods,
         Reduction=_reduction,
-        **{kind: _one_of(words) for kind, words in _closed_lists().items()},
+        **{kind: _one_of(words) for kind, words in closed_lists().items()},
     )

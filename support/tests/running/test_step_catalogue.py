@@ -5,6 +5,8 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
+
 from support.paths import project_dir
 
 
@@ -46,3 +48,15 @@ def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
     told = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
     assert "Then it is refused because" in told  # which is said of every system
     assert "features/jewelry-shop/" not in told
+
+
+@pytest.mark.parametrize(
+    ("system", "own", "foreign"),
+    [
+        ("bud-stack", {"simulator", "no key opens that model"}, {"copier", "the shop is suspended"}),
+        ("svetu", {"copier", "a forged sign-in"}, {"simulator", "an expired certificate"}),
+    ],
+)
+def test_the_words_of_other_systems_are_left_out(system: str, own: set[str], foreign: set[str]) -> None:
+    lines = {line.strip() for entry in told(system) for line in entry}
+    assert lines & (own | foreign) == own
