@@ -36,10 +36,16 @@ def volume_is_written(context: BehaveContext) -> None:
     details.write_into_volume(context.world)
 
 
-@given("this server also has a healthy, a stopped and a finished workload, and a program of somebody else")
+@given("this server also has a healthy, a stopped and a finished workload")
 def server_has_bystanders(context: BehaveContext) -> None:
-    """The program of somebody else has a name that begins like that of the first workload."""
+    """The next sentences call them "the other workloads"."""
     bystanders.gather(context.world)
+
+
+@given("somebody else runs a program with a similar name there")
+def server_has_foreign_program(context: BehaveContext) -> None:
+    """Not through the platform. It is watched together with the other workloads."""
+    bystanders.start_foreign(context.world)
 
 
 @when("a customer orders {kind:Ordered}")

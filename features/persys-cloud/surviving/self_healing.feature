@@ -59,7 +59,8 @@ Feature: Self-healing workloads
     @PC-503 @needs.own.stop_and_start
     Scenario: Only the lost workload is repaired
       Given a web server is running
-      And this server also has a healthy, a stopped and a finished workload, and a program of somebody else
+      And this server also has a healthy, a stopped and a finished workload
+      And somebody else runs a program with a similar name there
       When the web server is killed on its server
       Then for 10 seconds the other workloads are left alone
       And every workload runs exactly once within 13 seconds
@@ -67,7 +68,8 @@ Feature: Self-healing workloads
     @PC-503 @disruptive @needs.own.stop_and_start
     Scenario: Neither a removal nor a new agent touches the neighbours
       Given a web server is running
-      And this server also has a healthy, a stopped and a finished workload, and a program of somebody else
+      And this server also has a healthy, a stopped and a finished workload
+      And somebody else runs a program with a similar name there
       When the customer removes it
       Then nothing of it is left within 15 seconds
       When the agent of this server crashes

@@ -60,7 +60,7 @@ class Bystanders:
 
 
 def gather(world: World) -> None:
-    """A healthy, a stopped and a finished workload on this server, and a foreign container with a similar name."""
+    """A healthy, a stopped and a finished workload on this server."""
     cloud = cloud_of(world)
     healthy, stopped, finished = kinds.web_server(cloud), kinds.web_server(cloud), kinds.job(cloud)
     for order in (healthy, stopped, finished):
@@ -68,6 +68,11 @@ def gather(world: World) -> None:
     ordering.have(world, [healthy, stopped, finished], meant=False)
     ordering.wish(world, stopped, STOPPED)
     sights.await_goals(world, [stopped])
+
+
+def start_foreign(world: World) -> None:
+    """A container of somebody else on this server, whose name begins like that of the first workload."""
+    cloud = cloud_of(world)
     world.things.put(foreign := Foreign(f"{cloud.it.id}-backup"))
     cloud.engines.run_foreign(cloud.server, foreign.name)
 
