@@ -29,3 +29,9 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/image
         value: holdfast/svetu:1
+  # A call has 500 ms. With the common 10m its programs waited up to 430 ms for a processor beside other systems.
+  - target: {kind: Deployment, labelSelector: owns=database}
+    patch: |-
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/requests/cpu
+        value: 80m
