@@ -56,7 +56,7 @@ def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:
         for name in (one for one in types if one not in _TOLD_WITH_VICTIMS):
-            words = lists.get(name) or [inspect.getdoc(ParseMatcher.TYPE_REGISTRY.get(name))]
+            words = lists.get(name) or [inspect.getdoc(ParseMatcher.TYPE_REGISTRY.get(name)) or ""]
             yield "\n".join([f"{name} is one of", *(f"    {word}" for word in words), ""])
 
     return paragraphs
