@@ -1,0 +1,68 @@
+"""A job that ends after its connection does not end the worker; with the shop's own kombu and a real Redis."""
+
+from __future__ import annotations
+
+import socket
+import subprocess
+from pathlib import Path
+
+import pytest
+from ref_testing import HERE, PYTHON, free_port, surroundings, until
+
+HOME = Path(__file__).parents[1]
+_PACKAGES = ("amqp==", "kombu==", "packaging==", "redis==", "vine==")
+_WORKER = """
+import runpy, sys
+from kombu import Connection
+
+code, address, answer, loss = sys.argv[1:]
+runpy.run_path(code)["install"]()
+connection = Connection(address)
+queue = connection.SimpleQueue(answer + loss)
+queue.put("a job")
+job = queue.get(timeout=10)
+if loss == "collected":
+    job.channel.do_restore = False  # as with a queue that is away: nothing is given back
+    connection.collect()
+getattr(job, answer)()
+with Connection(address) as other:
+    print(other.default_channel.client.hexists("unacked", job.delivery_tag))
+"""
+
+
+def _listens(port: int) -> bool:
+    with socket.socket() as caller:
+        return caller.connect_ex((HERE, port)) == 0
+
+
+@pytest.fixture(scope="module")
+def worker(tmp_path_factory):
+    """Runs it to its end; whether the queue still waits for the job."""
+    folder, port = tmp_path_factory.mktemp("queue"), free_port()
+    pinned = (HOME / "requirements" / "shop.txt").read_text().splitlines()
+    (folder / "packages.txt").write_text("\n".join(line for line in pinned if line.startswith(_PACKAGES)))
+    settings = surroundings(folder / "packages.txt")
+
+    def run(*words: str) -> bool:
+        command = [PYTHON, "-c", _WORKER, HOME / "app/shop/jobs/lost_queue.py", f"redis://{HERE}:{port}", *words]
+        ran = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
+        assert ran.returncode == 0, ran.stderr
+        return ran.stdout.split()[-1] == "True"
+
+    words = ["redis-server", "--bind", HERE, "--port", str(port), "--save", ""]
+    with subprocess.Popen(words, cwd=folder, stdout=subprocess.DEVNULL) as server:
+        try:
+            until(lambda: _listens(port))
+            yield run
+        finally:
+            server.kill()
+
+
+@pytest.mark.parametrize("answer", ["ack", "reject"])
+def test_the_queue_is_told_while_it_can_be(worker, answer):
+    assert not worker(answer, "none")
+
+
+@pytest.mark.parametrize("answer", ["ack", "reject"])
+def test_after_the_loss_of_the_connection_the_job_is_left_to_the_queue(worker, answer):
+    assert worker(answer, "collected")
