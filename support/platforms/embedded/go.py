@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 from dataclasses import dataclass
+from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import unquote
 
@@ -19,8 +20,8 @@ COMPILERS = (os.cpu_count() or 1) + 1  # at once; one more than processors, for 
 _CACHES = ("go-build", "go-mod")
 # Downloads at once: enough that every module is asked for within seconds, and not only after the large ones.
 _DOWNLOADS = 64
-# A line of `go mod download -x` with an answer after which Go tries no other proxy, as it does after 404 and 410.
-_REFUSED = re.compile(r"^# get (?P<url>\S+)/@v/(?P<version>\S+)\.(?:info|mod|zip): (?P<why>4(?!04|10)\d\d [^(]*)")
+# A line of `go mod download -x` with a proxy's error status.
+_REFUSED = re.compile(r"^# get (?P<url>\S+)/@v/(?P<version>\S+)\.(?:info|mod|zip): (?P<why>[45]\d\d [^(]*)")
 
 
 class ModuleUnavailable(Exception):
@@ -77,10 +78,11 @@ class Go:
         """
         command, told = [str(self.program), "mod", "download", "-x"], list[str]()
         env = os.environ | self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
+        proxies = self.ask("env", "GOPROXY").strip()
         with subprocess.Popen(command, cwd=self.source, env=env, stderr=subprocess.PIPE, text=True) as process:
             try:
                 for line in process.stderr or ():
-                    if refused := _REFUSED.match(line):
+                    if (refused := _REFUSED.match(line)) and is_final(refused["url"], int(refused["why"][:3]), proxies):
                         module = self._named_by(refused["url"])
                         raise ModuleUnavailable(f"{module}@{unquote(refused['version'])} ({refused['why'].strip()})")
                     told += [] if line.startswith("#") else [line]
@@ -95,6 +97,14 @@ class Go:
         path = re.sub(r"!(.)", lambda letter: letter[1].upper(), unquote(url))
         pinned = (line.split()[0] for line in (self.source / "go.sum").read_text().splitlines())
         return max((name for name in pinned if path.endswith(f"/{name}")), key=len, default=_without_credentials(path))
+
+
+def is_final(url: str, status: int, proxies: str) -> bool:
+    """Whether Go asks no other source of this GOPROXY after that answer: `,` goes on after 404 and 410, `|` always."""
+    for proxy, separator in re.findall(r"([^,|]+)([,|](?!off))?", _without_credentials(proxies)):
+        if f"{proxy.strip().rstrip('/')}/" in _without_credentials(url):
+            return not separator or (separator == "," and status not in (HTTPStatus.NOT_FOUND, HTTPStatus.GONE))
+    return False
 
 
 def _without_credentials(text: str) -> str:

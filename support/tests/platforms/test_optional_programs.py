@@ -10,7 +10,7 @@ import pytest
 from support import lifecycle, provision
 from support.errors import ExitCode, Refusal
 from support.platforms import bring_up, optional, systems
-from support.platforms.embedded import programs, system_images
+from support.platforms.embedded import go, programs, system_images
 from support.platforms.embedded.layout import Folders
 from support.platforms.systems import SETUPS, System
 from support.profiles import load_profile
@@ -36,7 +36,7 @@ def add(name):
 
 
 @pytest.fixture
-def proxy(monkeypatch):
+def proxy(request, monkeypatch):
     """A Go module proxy that refuses one module at once, and keeps all others waiting until the test ends."""
     over, asked = threading.Event(), []
 
@@ -45,7 +45,7 @@ def proxy(monkeypatch):
             asked.append(self.path)
             if REFUSED not in self.path:
                 over.wait()
-            self.send_error(403)
+            self.send_error(getattr(request, "param", 403))
 
         def log_message(self, *_):
             pass
@@ -64,15 +64,33 @@ def proxy(monkeypatch):
         server.shutdown()
 
 
-def test_a_refused_module_is_named_within_ten_seconds_and_asked_for_once(proxy, capsys):
+@pytest.mark.parametrize(
+    ("proxy", "why"), [(403, "403 Forbidden"), (404, "404 Not Found"), (502, "502 Bad Gateway")], indirect=["proxy"]
+)
+def test_a_refused_module_is_named_within_ten_seconds_and_asked_for_once(proxy, why, capsys):
     _, asked = proxy
     began = time.monotonic()
     optional.add([optional.VEGETA], Steps())
     assert time.monotonic() - began < 10
-    assert f"the Go module proxy refuses {REFUSED}@v12.13.0 (403 Forbidden)" in capsys.readouterr().err
+    assert f"the Go module proxy refuses {REFUSED}@v12.13.0 ({why})" in capsys.readouterr().err
     assert REFUSED in Needs(MagicMock(), MagicMock(), MagicMock()).lacking([find("needs.load_generator")])
     optional.add([optional.VEGETA], Steps())
     assert sum(REFUSED in path for path in asked) == 1
+
+
+@pytest.mark.parametrize(
+    ("proxies", "status", "final"),
+    [
+        ("https://a.test,direct", 403, True),
+        ("https://a.test,direct", 404, False),
+        ("https://a.test,off", 410, True),
+        ("https://a.test|https://b.test", 403, False),
+        ("https://b.test|https://me:secret@a.test/", 404, True),
+        ("a.test", 404, True),
+    ],
+)
+def test_a_module_is_not_given_up_while_go_has_another_source_for_it(proxies, status, final):
+    assert go.is_final("https://a.test/example.org/module", status, proxies) is final
 
 
 def test_the_check_of_pins_names_every_module_that_is_gone(proxy, tmp_path):
