@@ -20,11 +20,11 @@ import yaml
 
 from support.errors import ExitCode, Refusal
 from support.limits import patiently
-from support.platforms import kubectl, manifests, secret_values
+from support.platforms import kubectl, manifests, ownership, secret_values
 from support.platforms.base import ImageArchive, Platform
 from support.platforms.commands import CommandFailed
 from support.platforms.freshness import lack_of, pod_ready
-from support.platforms.systems import ALL, LABEL, SETUPS, SHIPPED, System, named
+from support.platforms.systems import ALL, SETUPS, SHIPPED, System, named
 from support.progress import Steps
 from support.waiting import SYSTEM_CLOCK
 
@@ -95,8 +95,8 @@ def put_to_sleep(systems: Iterable[System], platform: Platform, steps: Steps) ->
         for one, awake in tired:
             for item in awake:
                 one.resize(item, 0, awake=item["spec"]["replicas"])
-        for one, _ in tired:
-            one.wait_until_empty()
+        for one, awake in tired:
+            one.wait_until_empty(awake)
 
 
 def wake(systems: Iterable[System], platform: Platform, steps: Steps) -> None:
@@ -177,6 +177,7 @@ class _Delivery:
         return self._kubectl("--namespace", self.system.namespace, *arguments, stdin=stdin)
 
     def run(self, steps: Steps) -> None:
+        ownership.refuse_foreign_namespace(self._all_namespaces(), self.system)
         if reason := self._reason_to_start_anew():
             steps.say(f"{self.system.name} {reason}; delivering it anew")
             restore_sizes(self.platform)
@@ -219,11 +220,12 @@ class _Delivery:
         return "".join(archive.digest for archive in system_images.archives(self.system.folder, Steps()))
 
     def remove(self) -> None:
-        names = {self.system.namespace, *(metadata["name"] for metadata in self._namespaces())}
-        self._kubectl("delete", "namespace", *sorted(names), "--ignore-not-found", "--wait=true")
-        if "module" in self.system.delivery:  # only whoever brings a program of its own has something outside
-            left = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
-            self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=left)
+        if names := sorted(metadata["name"] for metadata in self._namespaces()):
+            ownership.refuse_guests(self.workloads(), self.system)
+            self._kubectl("delete", "namespace", *names, "--ignore-not-found", "--wait=true")
+            if "module" in self.system.delivery:  # only whoever brings a program of its own has something outside
+                left = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
+                self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=left)
 
     def annotate(self, name: str, value: str | None) -> None:
         annotation = f"{name}-" if value is None else f"{name}={value}"  # a minus takes it away
@@ -250,9 +252,10 @@ class _Delivery:
 
     def _namespaces(self) -> list[Object]:
         """Where the system lives: its own namespace, and that of a variant whose proof was interrupted."""
-        listed = [item["metadata"] for item in json.loads(self._kubectl("get", "namespaces", "-o", "json"))["items"]]
-        own, name = self.system.namespace, self.system.name
-        return [found for found in listed if found["name"] == own or found.get("labels", {}).get(LABEL) == name]
+        return [found for found in self._all_namespaces() if ownership.is_ours(found, self.system)]
+
+    def _all_namespaces(self) -> list[Object]:
+        return [item["metadata"] for item in json.loads(self._kubectl("get", "namespaces", "-o", "json"))["items"]]
 
     def _namespace_annotations(self) -> Object:
         return {key: value for found in self._namespaces() for key, value in found.get("annotations", {}).items()}
@@ -321,7 +324,8 @@ class _Delivery:
         return listed
 
     def awake_workloads(self) -> list[Object]:
-        return [item for item in self.workloads() if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
+        ours = [item for item in self.workloads() if ownership.is_ours(item["metadata"], self.system)]
+        return [item for item in ours if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
 
     def resize(self, item: Object, size: int, awake: int | None) -> None:
         """Change the size of a workload and the one that it has when it is awake, both or neither."""
@@ -337,17 +341,16 @@ class _Delivery:
             self.resize(item, size, awake=None)
         return bool(asleep)
 
-    def wait_until_empty(self) -> None:
-        """Until no instance is left; those of Jobs that have ended take no room.
+    def wait_until_empty(self, workloads: list[Object]) -> None:
+        """Until no pod of these workloads is left; those that have ended take no room.
 
         What an operator has made is ended when the operator itself is gone: it would make others.
         """
         made = [name for kind, name in self._parts if kind == "Pod"]
-        others = ",".join(
-            ["status.phase!=Succeeded", "status.phase!=Failed", *(f"metadata.name!={one}" for one in made)]
-        )
-        flags = [f"--field-selector={others}", f"--timeout={patiently(READY_WITHIN_S):.0f}s"]
-        self._in_namespace("wait", "--for=delete", "pods", "--all", *flags)
+        living = "--field-selector=status.phase!=Succeeded,status.phase!=Failed"
+        pods = json.loads(self._in_namespace("get", "pods", living, "-o", "json"))["items"]
+        if names := ownership.pods_of(workloads, pods):
+            self._in_namespace("wait", "--for=delete", "pods", *names, f"--timeout={patiently(READY_WITHIN_S):.0f}s")
         if made:
             self._in_namespace("delete", "pods", "--ignore-not-found", *made)
 

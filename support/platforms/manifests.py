@@ -18,7 +18,7 @@ _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, wh
 
 
 def rendered(system: System, kubectl: Callable[..., str]) -> list[Object]:
-    """Every object, its namespace labelled with the system's name. `kubectl` raises what it likes."""
+    """Every object, its namespace and workloads labelled with the system's name. `kubectl` raises what it likes."""
     if "module" not in system.delivery:
         with system.with_variants() as variant:
             return _rendered(system, variant, kubectl)
@@ -37,12 +37,10 @@ def _rendered(system: System, folder: Path, kubectl: Callable[..., str]) -> list
     text = kubectl("kustomize", "--load-restrictor=LoadRestrictionsNone", str(folder))
     documents = [document for document in yaml.load_all(text, _LOADER) if document]
     for document in documents:
-        if document["kind"] == "Namespace":
+        if document["kind"] in ("Namespace", "Deployment", "StatefulSet"):
             document["metadata"].setdefault("labels", {})[LABEL] = system.name
-            if system.without:
-                document["metadata"].setdefault("annotations", {})[WITHOUT] = ",".join(
-                    one.name for one in system.without
-                )
+        if document["kind"] == "Namespace" and system.without:
+            document["metadata"].setdefault("annotations", {})[WITHOUT] = ",".join(one.name for one in system.without)
     return documents
 
 

@@ -38,7 +38,7 @@ from support.platforms import optional
 if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
     from support.cluster import Cluster
 
-# Label of a namespace: the reference system that lives there.
+# Label of a namespace, Deployment or StatefulSet: the reference system as part of which it was delivered.
 LABEL = "holdfast.dev/system"
 # Annotation of that namespace: the optional programs that it was delivered without, with commas.
 WITHOUT = "holdfast.dev/without"

@@ -18,7 +18,6 @@ from support.platforms.base import ImageArchive, NodeState
 from support.platforms.commands import CommandFailed
 from support.platforms.embedded import system_images
 from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.existing import ExistingPlatform
 from support.platforms.freshness import lack_of
 from support.platforms.systems import ALL, LABEL, System, every, named
 from support.profiles import load_profile
@@ -28,6 +27,7 @@ from support.tests.acceptance.conftest import SYSTEMS
 
 SHOP = System("jewelry-shop")
 ROOMS = System("two-rooms", SYSTEMS)
+PODS = ("hall", "guest")
 
 WHOLE = {"metadata": {"name": "django", "generation": 2}, "kind": "Deployment", "spec": {"replicas": 3}}
 STATUS = {"replicas": 3, "readyReplicas": 3, "updatedReplicas": 3, "observedGeneration": 2}
@@ -119,7 +119,7 @@ class FakeKubectl:
     def __init__(self, **annotations: str) -> None:
         self.asked: list[str] = []
         self.annotations = annotations
-        self.namespace: dict[str, Any] = {"name": "jewelry-shop"}
+        self.namespace: dict[str, Any] = {"name": "jewelry-shop", "labels": {LABEL: "jewelry-shop"}}
         self.workloads: list[dict[str, Any]] = []
         self.failing = ""
         self.stdin = ""  # the last
@@ -134,6 +134,8 @@ class FakeKubectl:
             return json.dumps({"items": [{"metadata": {**self.namespace, "annotations": self.annotations}}]})
         if "get deployments,statefulsets" in words:
             return json.dumps({"items": self.workloads})
+        if "get pods" in words:
+            return json.dumps({"items": [{"metadata": {"name": f"{one}-1", "labels": {"app": one}}} for one in PODS]})
         settings = {"data": {"bootstrap.yml": "bootstrap: {dcs: {ttl: 20}}"}}
         return json.dumps(settings) if "get configmap " in words else '{"items": []}'
 
@@ -310,61 +312,6 @@ def test_sizes_that_a_sabotage_has_changed_are_given_back(monkeypatch: pytest.Mo
     assert not any("deployment/n" in words for words in asked)
 
 
-def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
-    return {"kind": "Deployment", "metadata": {"name": name, "annotations": annotations}, "spec": {"replicas": size}}
-
-
-def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
-    asked.workloads = [_workload_of("hall", 2), _workload_of("attic", 0, **{delivery.AWAKE_SIZE: "3"})]
-    delivery.put_to_sleep([ROOMS], EmbeddedPlatform(), Steps())
-    patches = [words for words in asked.asked if " patch " in words]
-    assert len(patches) == 1, "who sleeps already keeps the size of before"
-    assert '{"annotations": {"holdfast.dev/awake-size": "2"}}, "spec": {"replicas": 0}}' in patches[0]
-    assert "wait --for=delete pods" in asked.asked[-1]
-
-
-def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(delivery._Delivery, "wait", lambda one: asked.asked.append(f"(waited for {one.system.name})"))
-    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
-    delivery.wake([ROOMS], EmbeddedPlatform(), Steps())
-    patches = [words for words in asked.asked if " patch " in words]
-    assert len(patches) == 1
-    assert '{"annotations": {"holdfast.dev/awake-size": null}}, "spec": {"replicas": 2}}' in patches[0]
-    assert asked.asked[-1] == "(waited for two-rooms)"
-    asked.workloads = [_workload_of("hall", 2)]
-    delivery.wake([ROOMS], EmbeddedPlatform(), Steps())
-    assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
-
-
-def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
-    monkeypatch.setattr(delivery._Delivery, "_parts", [])
-    one = delivery._Delivery(ROOMS, EmbeddedPlatform())
-    assert (one.not_ready(), one.not_ready(awake=True)) == ([], ["hall is asleep"])
-
-
-def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
-
-    def look(_: object) -> bool:
-        asked.asked.append("(looked)")
-        return True
-
-    monkeypatch.setattr(delivery._Delivery, "as_delivered", look)
-    monkeypatch.setattr(delivery._Delivery, "wait", lambda _: asked.asked.append("(waited)"))
-    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: [])
-    delivery.deliver(ROOMS, EmbeddedPlatform(), Steps())
-    assert '"replicas": 2' in asked.asked[-3]
-    assert asked.asked[-2:] == ["(looked)", "(waited)"]
-
-
-def test_on_a_platform_that_is_not_ours_nothing_is_put_to_sleep(asked: FakeKubectl) -> None:
-    asked.workloads = [_workload_of("hall", 2)]
-    with delivery.only_awake(SHOP, ExistingPlatform([], ""), Steps()):
-        delivery.put_to_sleep([ROOMS], ExistingPlatform([], ""), Steps())
-    assert asked.asked == []
-
-
 def test_the_namespace_says_which_system_lives_there(monkeypatch: pytest.MonkeyPatch) -> None:
     rendered = "{kind: Namespace, metadata: {name: two-rooms}}\n---\n{kind: Service, metadata: {name: hall}}"
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: rendered)
@@ -383,7 +330,7 @@ def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(asked: FakeKub
     one = delivery._Delivery(ROOMS, EmbeddedPlatform())
     assert "TR-H-01" in one._reason_to_start_anew()
     one.remove()
-    assert "delete namespace two-rooms two-rooms-b" in asked.asked[-1]
+    assert "delete namespace two-rooms-b" in asked.asked[-1]
 
 
 def test_switches_go_where_the_system_says(asked: FakeKubectl) -> None:

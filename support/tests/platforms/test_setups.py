@@ -17,7 +17,7 @@ from support.platforms import choice, delivery, kubectl, manifests, systems
 from support.platforms.base import PlatformStatus
 from support.platforms.embedded import system_images
 from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.systems import ALL, SETUPS, System
+from support.platforms.systems import ALL, LABEL, SETUPS, System
 from support.profiles import known_profiles, load_profile
 from support.progress import Steps
 
@@ -185,7 +185,8 @@ def test_setups_that_are_not_wanted_sleep(monkeypatch: pytest.MonkeyPatch) -> No
 
 def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monkeypatch: pytest.MonkeyPatch) -> None:
     asked: list[str] = []
-    operator = {"kind": "Deployment", "metadata": {"name": "operator"}, "spec": {"replicas": 1}}
+    operator = {"kind": "Deployment", "metadata": {"name": "operator", "labels": {LABEL: "cnpg"}}}
+    operator["spec"] = {"replicas": 1, "selector": {"matchLabels": {LABEL: "cnpg"}}}
 
     def answer(_: object, arguments: list[str], **__: object) -> str:
         asked.append(" ".join(arguments))
@@ -194,8 +195,7 @@ def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monke
     monkeypatch.setattr(kubectl, "run", answer)
     delivery.put_to_sleep([System("cnpg", SETUPS)], EmbeddedPlatform(), Steps())
     first, then = asked[-2:]
-    assert "wait --for=delete pods --all" in first
-    assert "metadata.name!=orders-1,metadata.name!=orders-2" in first
+    assert "wait --for=delete pods operator --timeout" in first
     assert "delete pods --ignore-not-found orders-1 orders-2 orders-3" in then
 
 

@@ -1,0 +1,41 @@
+"""What holdfast has not delivered is not scaled, overwritten or removed, also in a namespace named as a set-up's."""
+
+import pytest
+
+from support.errors import ExitCode, Refusal
+from support.platforms import delivery, kubectl
+from support.platforms.embedded.platform import EmbeddedPlatform
+from support.platforms.systems import LABEL, SETUPS, System
+from support.progress import Steps
+from support.tests.platforms.test_delivery import FakeKubectl
+
+PATRONI = System("patroni", SETUPS)
+THEIRS = {"kind": "StatefulSet", "metadata": {"name": "orders"}, "spec": {"replicas": 3}}
+
+
+@pytest.fixture
+def asked(monkeypatch):
+    fake = FakeKubectl()
+    fake.namespace, fake.workloads = {"name": PATRONI.namespace}, [THEIRS]
+    monkeypatch.setattr(kubectl, "run", fake)
+    yield fake
+    assert [words for words in fake.asked if "get " not in words] == []
+
+
+def test_a_users_database_is_neither_put_to_sleep_nor_removed(asked):
+    delivery.put_to_sleep([PATRONI], EmbeddedPlatform(), Steps())
+    delivery.remove(PATRONI, EmbeddedPlatform())
+    assert asked.asked
+
+
+def test_nothing_is_delivered_into_a_users_namespace(asked):
+    with pytest.raises(Refusal, match="was not made by holdfast") as refused:
+        delivery.deliver(PATRONI, EmbeddedPlatform(), Steps())
+    assert refused.value.exit_code == ExitCode.IN_THE_WAY
+
+
+def test_a_namespace_is_not_removed_with_a_guest_in_it(asked):
+    asked.namespace["labels"] = {LABEL: PATRONI.name}
+    asked.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
+    with pytest.raises(Refusal, match=r"did not deliver: orders\."):
+        delivery.remove(PATRONI, EmbeddedPlatform())
