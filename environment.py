@@ -7,7 +7,7 @@ from typing import Any
 
 from support import lifecycle
 from support.errors import Refusal
-from support.running import again, vocabulary
+from support.running import again, needs, vocabulary
 from support.running.runner import refuse_foreign_start
 from support.running.subjects import subject_of
 
@@ -47,6 +47,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
 
 def after_step(context: Any, step: Any) -> None:
     """What a run finds counts only while the cluster knows that it lives."""
+    needs.skip_if_told(context.scenario, step)
     again.note_red_step(context.config, context.scenario, step)
     lifecycle.judge(context.suite, step)
 

@@ -82,7 +82,7 @@ def open_fault_desk(
     lease.acquire()
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.remember(cluster, "nothing yet", None, run)
-    return Desk(cluster, FaultRunner(cluster, guards, run, lease.demand), lease)
+    return Desk(cluster, FaultRunner(cluster, guards, run, lease.demand, profile.observer.image or OWN_IMAGE), lease)
 
 
 def guards_of(cluster: Cluster, profile: Profile, run: str) -> Guards:

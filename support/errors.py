@@ -35,3 +35,7 @@ class Refusal(Exception):
         self.sentence = sentence
         self.remedy = remedy
         self.exit_code = exit_code
+
+
+class Skipped(Exception):
+    """A step has found that its scenario cannot be run here, before it has done harm. The text is the reason."""

@@ -16,8 +16,8 @@ from support.components.postgres.failover import Failover
 from support.components.recovery import Strength, read_strength
 from support.components.workloads.workloads import all_pods
 from support.expect import expect
+from support.faults.crashes import PodsKilled
 from support.faults.machines import ClusterPowerOff
-from support.faults.pods import AllPodsDeleted
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers import bars
 from support.observers.run import ProbeRun
@@ -42,11 +42,11 @@ class ColdStart(Failover):
 
 
 def delete_everything(world: World) -> ColdStart:
-    """Every instance of the system is deleted by force at once."""
+    """Every instance of the system is killed and deleted at once."""
     incident, system = ColdStart.begin(world), world.installation
     incident.look_before()
     pods = all_pods(system)
-    incident.strike(AllPodsDeleted(system.namespace, [pod.name for pod in pods]), bars.delivered(), pods)
+    incident.strike(PodsKilled(system.namespace, [pod.name for pod in pods]), bars.delivered(), pods)
     incident.since = incident.at
     return incident
 

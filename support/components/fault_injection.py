@@ -19,7 +19,7 @@ from support.components.recovery import (
 )
 from support.components.redis.cluster import Redis, can_never_agree
 from support.components.workloads.workloads import Pod, all_pods
-from support.errors import ExitCode, Refusal
+from support.errors import ExitCode, Refusal, Skipped
 from support.expect import expect
 from support.faults import history
 from support.faults.base import Fault, FaultRunner, Injection, Marker
@@ -75,7 +75,7 @@ class Injector:
             injection = self.runner.inject(
                 fault, runs, within=self.world.suite.limits.fault_effect, alongside=alongside or bool(self.open)
             )
-        except Refusal:  # refused before anything was touched
+        except (Refusal, Skipped):  # refused before anything was touched
             self.struck = struck_before
             raise
         self.open.append(injection)

@@ -6,7 +6,7 @@ import contextlib
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from support.cluster.client import Cluster
 from support.cluster.errors import ApiError, NotFound
@@ -17,6 +17,7 @@ from support.faults.guards import Guards, Reach
 from support.faults.intents import ByItself, ByPatch, Intent, Remedy
 from support.faults.proof import FaultFailed
 from support.observers.run import ObserverError
+from support.profiles.observer import OWN_IMAGE
 from support.waiting import SYSTEM_CLOCK
 
 _MENDED_AFTER_S = 10.0  # seconds past its own end after which others mend a fault
@@ -62,6 +63,14 @@ class Fault(Protocol):
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """The proof that it is over, in words; says nothing of the system's recovery."""
+
+
+@runtime_checkable
+class Armed(Protocol):
+    """A fault with a preparation that takes time and harms nobody: it comes before the moment of the fault."""
+
+    def arm(self, cluster: Cluster, image: str) -> None:
+        """`image`: that of the suite's own pods. Raises Skipped when a right is missing, or as `inject`."""
 
 
 class LeavesNothing:
@@ -114,9 +123,14 @@ class FaultRunner:
     """Injects the faults of one run, one after the other, and ends what it has injected."""
 
     def __init__(
-        self, cluster: Cluster, guards: Guards, run: str, demand_life: Callable[[], None] = lambda: None
+        self,
+        cluster: Cluster,
+        guards: Guards,
+        run: str,
+        demand_life: Callable[[], None] = lambda: None,
+        image: str = OWN_IMAGE,
     ) -> None:
-        self._cluster, self._guards, self._run = cluster, guards, run
+        self._cluster, self._guards, self._run, self._image = cluster, guards, run, image
         self._demand_life = demand_life
         self._numbers = itertools.count(1)
         self.open: list[Injection] = []
@@ -135,7 +149,7 @@ class FaultRunner:
     ) -> Injection:
         """Checks, writes down, breaks, and proves that it is broken, `within` seconds at most.
 
-        `alongside` allows a fault while another of this run is open. Raises Refusal before anything was changed;
+        `alongside` allows a fault while another of this run is open. Raises Refusal or Skipped before any harm;
         ApiError or FaultFailed afterwards, with the fault already reverted.
         """
         self._demand_life()
@@ -145,6 +159,8 @@ class FaultRunner:
         except NotFound as error:
             sentence = f"There is no such thing to break: {fault.target}."
             raise Refusal(sentence, "Ask anew who is there.", ExitCode.UNSAFE_TARGET) from error
+        if isinstance(fault, Armed):
+            fault.arm(self._cluster, self._image)
         number = next(self._numbers)
         intent = Intent(
             name=f"intent-{self._run}-{number}",

@@ -1,4 +1,4 @@
-"""Faults of processes inside a pod: frozen for a time, or killed."""
+"""Processes inside a pod: where they are, and freezing them for a time."""
 
 from __future__ import annotations
 
@@ -10,14 +10,13 @@ from typing import Any
 from hamcrest import equal_to, not_
 
 from support.cluster.client import Cluster
-from support.cluster.errors import ApiError, NotFound, Unreachable
+from support.cluster.errors import ApiError, NotFound
 from support.cluster.execution import ExecResult
 from support.cluster.rights import Right
 from support.cluster.workloads import is_ready
 from support.errors import ExitCode, Refusal
 from support.faults import scripts
-from support.faults.intents import ByItself, InContainer, Remedy
-from support.faults.pods import BY_FORCE
+from support.faults.intents import InContainer, Remedy
 from support.faults.proof import FaultFailed, seen
 from support.faults.scripts import Processes
 from support.waiting import Deadline
@@ -25,6 +24,7 @@ from support.waiting import Deadline
 Json = dict[str, Any]
 
 _COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
+_NOT_RUN = 500  # the status with which the runtime says that it could not start a command
 _STOPPED = "T"  # the state that /proc shows for a stopped process
 # Ended by itself meanwhile: a child of a process that stands still remains as a zombie, and runs nothing.
 _ENDED = {"gone", "Z"}
@@ -37,6 +37,7 @@ class Place:
     namespace: str
     pod: str
     container: str
+    port: int = field(default=0, compare=False)  # on which its server listens; 0: unknown
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.pod}"
@@ -107,7 +108,7 @@ class ProcessesFrozen:
     def inject(self, cluster: Cluster) -> None:
         """Stops them, pod after pod."""
         for place in self.places:
-            told = _run(cluster, place, scripts.freeze(self.which, self.seconds))
+            told = _run(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
             self._pids[place] = [int(word) for word in told.split()]
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
@@ -138,85 +139,29 @@ class ProcessesFrozen:
         return look
 
 
-@dataclass(slots=True)
-class ProcessesKilled(InOneContainer):
-    """Ends processes of one pod without notice, all at once; where one of them is process 1, the pod itself."""
-
-    place: Place
-    which: Sequence[Processes]
-    kind: str = field(default="processes-killed", init=False)
-    seconds: float = field(default=0.0, init=False)
-    _before: ContainerState | None = field(default=None, init=False)
-
-    @property
-    def target(self) -> str:
-        """Which processes of which pod."""
-        return f"{' and '.join(self.which)} in {self.place}"
-
-    def rights(self) -> Sequence[Right]:
-        """Commands in the pod, and deleting it."""
-        return [*InOneContainer.rights(self), Right("delete", "pods", self.namespace)]
-
-    def precheck(self, cluster: Cluster) -> str:
-        """The pod is ready."""
-        self._before = container_state(cluster, self.place, must_be_ready=True)
-        return f"container {self._before.started}, {self._before.restarts} restarts"
-
-    def remedies(self) -> Sequence[Remedy]:
-        """The container is started again by its machine."""
-        return [ByItself("the container is started again")]
-
-    def inject(self, cluster: Cluster) -> None:
-        """Kills. The container may end before its shell has told so: the proof is what counts."""
-        with contextlib.suppress(Unreachable):
-            answer = _exec(cluster, self.place, scripts.kill(self.which))
-            if answer.code == scripts.PROCESS_1:  # the kernel protects it from its own container
-                cluster.delete("pods", self.place.pod, self.namespace, grace=BY_FORCE)
-            elif answer.code == scripts.NO_PROCESS:
-                raise FaultFailed(f"{self.target}: {answer.stderr.strip()}")
-
-    def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The container that ran before runs no more."""
-        before = self._before
-
-        def look(_: Deadline) -> bool:
-            now = _state_or_none(cluster, self.place)
-            return before is not None and now is not None and (now.uid, now.started) == (before.uid, before.started)
-
-        seen(look, equal_to(False), within, f"The container of {self.place} must have ended")
-        return f"the container of {self.place} was ended and is started again"
-
-    def revert(self, cluster: Cluster) -> None:
-        """Nothing to do."""
-
-    def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """A container runs again."""
-
-        def look(_: Deadline) -> bool:
-            return bool(container_state(cluster, self.place).started)
-
-        seen(look, equal_to(True), within, f"A container must run in {self.place}")
-        return f"a container runs in {self.place} again"
+def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
+    """Why a shell in the container cannot signal these processes; empty when it can."""
+    try:
+        answer = execute(cluster, place, scripts.find(which, place.port))
+    except ApiError as error:
+        if error.status != _NOT_RUN:
+            raise
+        return f"the image of {place} has no shell" if '"sh"' in str(error) else f"no command runs in {place}: {error}"
+    if answer.code == scripts.PROCESS_1:
+        return f"process 1 of {place} does the work itself, and nothing in its container can stop it"
+    if answer.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
+        return f"its processes are out of reach in {place} ({answer.stderr.strip()})"
+    return f"the image of {place} lacks a shell, awk or grep" if answer.code else ""
 
 
 def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
-    """Why these processes of a container can be neither stopped nor killed from inside; empty when they can."""
+    """Why these processes of a container cannot be frozen, with the remedy if there is one; empty when they can."""
     try:
-        answer = _exec(cluster, place, scripts.find(which))
-    except ApiError as error:  # an image without a shell
+        why = out_of_reach(cluster, place, which)
+    except ApiError as error:
         return f"no command can be run in {place}: {error}"
-    if answer.code == scripts.PROCESS_1:
-        remedy = "an init process before it, or shareProcessNamespace in its pod, allows it"
-        return f"process 1 of {place} does the work itself, and nothing in its container can stop it ({remedy})"
-    return f"its processes cannot be found in {place}: {answer.stderr.strip()}" if answer.code else ""
-
-
-def _state_or_none(cluster: Cluster, place: Place) -> ContainerState | None:
-    """None while there is no pod of that name."""
-    try:
-        return container_state(cluster, place)
-    except NotFound:
-        return None
+    remedy = " (an init process before it, or shareProcessNamespace in its pod, allows it)"
+    return why + remedy if why.startswith("process 1") else why
 
 
 def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = False) -> ContainerState:
@@ -234,11 +179,12 @@ def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = Fal
 
 
 def _run(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
-    answer = _exec(cluster, place, command)
+    answer = execute(cluster, place, command)
     if answer.code:
         raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")
     return answer.stdout
 
 
-def _exec(cluster: Cluster, place: Place, command: Sequence[str]) -> ExecResult:
+def execute(cluster: Cluster, place: Place, command: Sequence[str]) -> ExecResult:
+    """Runs a short command in the container."""
     return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)

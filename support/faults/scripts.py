@@ -18,14 +18,16 @@ class Processes(StrEnum):
     CACHE = "cache"  # the server of a Redis, or of what has come out of it
     APPLICATION = "application"  # the main process first, then its children
     MAIN = "main"  # the main process alone
+    CONTAINER = "container"  # all, but for a process 1 that only starts others
 
 
 DATABASE_MEMBER = (Processes.SUPERVISOR, Processes.SERVER)
 SERVER_ALONE = (Processes.SERVER,)  # where nobody stands beside it, or only process 1
-PROCESS_1, NO_PROCESS = 64, 65  # how the scripts end that refuse a target
+PROCESS_1, NO_PROCESS, SURVIVED, FORBIDDEN = 64, 65, 66, 77  # exit codes of the scripts
 
 _FIND = """
 set -eu
+hash awk grep
 # Number, parent and name of every process, the oldest first.
 table() {
     cat /proc/[0-9]*/status 2>/dev/null |
@@ -43,26 +45,56 @@ root() {
         $3 ~ name {up[$1] = $2; pid[++found] = $1}
         END {for (n = 1; n <= found; n++) if (!(up[pid[n]] in up)) {print pid[n]; exit}}'
 }
-# An init process has started the program first. One that has started a child of its own name is the program itself.
-# Where the containers of a pod see each other, process 1 is of none of them, and a container's first has no parent.
-main() {
-    own=$(cat /proc/self/cgroup)
-    if [ "$(cat /proc/1/cgroup)" != "$own" ]; then
-        for pid in $(below 0); do
-            if [ "$pid" -lt $$ ] && [ "$(cat "/proc/$pid/cgroup" 2>/dev/null)" = "$own" ]; then echo "$pid"; return; fi
-        done
-    fi
-    table | awk '$1 == 1 {init = $3} $2 == 1 && !first {first = $1; name = $3}
-        END {print first && name != init ? first : 1}'
+own=$(cat /proc/self/cgroup)
+# Where the containers of a pod see each other, process 1 is of none of them.
+ours() { [ "$(cat "/proc/$1/cgroup" 2>/dev/null)" = "$own" ]; }
+# Programs that only start others, and have no state to save.
+launcher() {
+    case "$(cat "/proc/$1/comm")" in
+        tini*|dumb-init|catatonit|docker-init|init|sh|bash|dash|ash|su|runuser|sudo|s6-svscan|runsvdir) ;;
+        *) return 1 ;;
+    esac
 }
-# Patroni may be process 1, and have its work done by a child of the same name.
-supervisor() { table | awk '$2 == 1 && $3 != "postgres" && !first {first = $1} END {print first ? first : 1}'; }
+# The oldest process that listens on the port: workers inherit the socket.
+listener() {
+    sockets=$(cat /proc/net/tcp /proc/net/tcp6 2>/dev/null |
+        awk -v port="$(printf ':%04X$' "$port")" '$4 == "0A" && $2 ~ port {print "socket:[" $10 "]"}')
+    [ -z "$sockets" ] || for pid in $(table | awk '{print $1}'); do
+        if ours "$pid" && ls -l "/proc/$pid/fd" 2>/dev/null | grep -qF "$sockets"; then echo "$pid"; return; fi
+    done
+}
+# Without a listener it is the container's first process, or the first child of a launcher.
+main() {
+    first=$(listener)
+    if [ -z "$first" ]; then
+        for pid in $(below 0); do if ours "$pid" && [ "$pid" -ne $$ ]; then first=$pid; break; fi; done
+        if [ -n "$first" ] && launcher "$first"; then first=$(below "$first" | grep -m 1 . || echo "$first"); fi
+    fi
+    echo "$first"
+}
+# Patroni is found by its command line. As process 1 it has its work done by a child.
+supervisor() {
+    first=
+    for pid in $(table | awk '$3 ~ /^(patroni|python)/ {print $1}'); do
+        if ours "$pid" && tr '\\0' '\\n' <"/proc/$pid/cmdline" | grep -qE '(^|/)patroni(\\.py|/__main__\\.py)?$'; then
+            first=$pid
+            [ "$pid" -eq 1 ] || break
+        fi
+    done 2>/dev/null
+    echo "$first"
+}
+container() {
+    for pid in $(table | awk '{print $1}'); do
+        if [ "$pid" -ne $$ ] && ours "$pid" && ! { [ "$pid" -eq 1 ] && launcher 1; }; then echo "$pid"; fi
+    done
+}
 server() { tree "$(root postgres)"; }
 cache() { tree "$(root '(redis|valkey|keydb)-server')"; }
 application() { tree "$(main)"; }
 checked() {
     for pid in $1; do
         if [ "$pid" -eq 1 ]; then echo "process 1 is never a target" >&2; exit 64; fi
+        kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || { echo "process $pid is another user's" >&2; exit 77; }
     done
     if [ -z "$1" ]; then echo "no such process: $2" >&2; exit 65; fi
     echo "$1"
@@ -84,6 +116,19 @@ for status in /proc/[0-9]*/status; do
 done
 """
 
+# One of them may have ended by itself since it was found. A zombie runs nothing.
+_KILL = """
+kill -KILL "$@" 2>/dev/null || true
+for pid in "$@"; do
+    looks=0
+    while grep -qs '^State:[[:space:]]*[^ZX[:space:]]' "/proc/$pid/status"; do
+        looks=$((looks + 1))
+        if [ $looks -gt 500 ]; then echo "process $pid lives on" >&2; exit 66; fi
+        sleep 0.01 2>/dev/null || true
+    done
+done
+"""
+
 _STATES = """
 for pid in "$@"; do
     # It may end between two looks, or while it is read.
@@ -92,7 +137,7 @@ done
 """
 
 
-def freeze(which: Sequence[Processes], seconds: float) -> list[str]:
+def freeze(which: Sequence[Processes], seconds: float, port: int = 0) -> list[str]:
     """Arms the end in a session of its own, then stops the processes in order; prints their numbers."""
     arm = (
         f"command -v setsid >/dev/null\nsetsid sh -c 'sleep {seconds:g}; eval \"$RESUME\"' </dev/null >/dev/null 2>&1 &"
@@ -102,29 +147,28 @@ def freeze(which: Sequence[Processes], seconds: float) -> list[str]:
         # Twice: what the main process had started before it stopped is found by the second look.
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"']
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"', 'alive "$pids"']
-    lines = [_FIND, f"RESUME={_quoted(RESUME)}", "export RESUME"]
+    lines = [_finding(port), f"RESUME={_quoted(RESUME)}", "export RESUME"]
     # All targets are looked for before the first is touched.
     lines += [f'checked "$({name})" {name} >/dev/null' for name in which]
     return ["sh", "-c", "\n".join([*lines, arm, *steps])]
 
 
-def find(which: Sequence[Processes]) -> list[str]:
+def find(which: Sequence[Processes], port: int = 0) -> list[str]:
     """Looks for the processes and touches none; ends with PROCESS_1 or NO_PROCESS where the other scripts would."""
-    return ["sh", "-c", "\n".join([_FIND, *(f'checked "$({name})" {name}' for name in which)])]
+    return ["sh", "-c", "\n".join([_finding(port), *(f'checked "$({name})" {name}' for name in which)])]
 
 
-def kill(which: Sequence[Processes]) -> list[str]:
-    """Ends the processes at once, without notice, all by one command."""
+def kill(which: Sequence[Processes], port: int = 0) -> list[str]:
+    """Sends SIGKILL to all the processes by one command, and waits until they have ended."""
     lines = [f'pids_{name}=$(checked "$({name})" {name})' for name in which]
     everyone = " ".join(f"$pids_{name}" for name in which)
-    # One of them may have ended by itself since it was found; that all are gone is proved afterwards.
-    return ["sh", "-c", "\n".join([_FIND, *lines, f"echo {everyone}", f"kill -KILL {everyone} 2>/dev/null || true"])]
+    return ["sh", "-c", "\n".join([_finding(port), *lines, f"set -- {everyone}", _KILL])]
 
 
 def kill_child(pid: int) -> list[str]:
     """Ends one child of the main process at once, without notice; refuses any other process."""
     lines = [
-        _FIND,
+        _finding(0),
         f'if ! below "$(main)" | grep -qx {pid}; then echo "{pid} is no child of the main process" >&2; exit 65; fi',
         f"kill -KILL {pid}",
     ]
@@ -139,6 +183,10 @@ def states(pids: Sequence[int]) -> list[str]:
 def resume() -> list[str]:
     """Lets every stopped process of the container go on."""
     return ["sh", "-c", RESUME]
+
+
+def _finding(port: int) -> str:
+    return f"port={port:d}{_FIND}"
 
 
 def _quoted(text: str) -> str:

@@ -1,4 +1,4 @@
-"""Background workers are lost in the middle of their work: a whole instance, or one of its working processes."""
+"""One working process of a background worker is killed in the middle of its work."""
 
 from __future__ import annotations
 
@@ -8,62 +8,15 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from support.cluster.client import Cluster
-from support.cluster.rights import Right
 from support.cluster.workloads import is_ready
 from support.errors import ExitCode, Refusal
 from support.faults import scripts
 from support.faults.base import LeavesNothing
-from support.faults.pods import PodDeleted
 from support.faults.processes import ContainerState, InOneContainer, Place, container_state
 from support.faults.proof import FaultFailed, seen
-from support.faults.scripts import Processes
 from support.waiting import Deadline
 
 _COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
-# Seconds for which the instance stands still at most: it is gone two seconds after its deletion, which the kubelet
-# grants also by force, and in which it could otherwise hand its work back in good order.
-_STILL_S = 15.0
-
-
-@dataclass(slots=True)
-class WorkerLost(LeavesNothing):
-    """An instance disappears without a last word: its processes stand still, then its pod is deleted by force."""
-
-    place: Place
-    kind: str = field(default="worker-lost", init=False)
-    seconds: float = field(default=0.0, init=False)
-    why: str = field(default="the pod's controller makes another one", init=False)
-    _deletion: PodDeleted = field(init=False)
-
-    def __post_init__(self) -> None:
-        self._deletion = PodDeleted(self.place.namespace, self.place.pod, by_force=True)
-
-    @property
-    def target(self) -> str:
-        """Which instance."""
-        return f"{self.place} (without a last word)"
-
-    @property
-    def namespace(self) -> str:
-        """The namespace of the pod."""
-        return self.place.namespace
-
-    def rights(self) -> Sequence[Right]:
-        """Commands in the pod, and deleting it."""
-        return [Right("create", "pods", self.namespace, "exec"), *self._deletion.rights()]
-
-    def precheck(self, cluster: Cluster) -> str:
-        """The pod exists and is ready."""
-        return self._deletion.precheck(cluster)
-
-    def inject(self, cluster: Cluster) -> None:
-        """Stops everything in it, with the end of that armed first, and deletes it."""
-        _must(cluster, self.place, scripts.freeze([Processes.APPLICATION], _STILL_S))
-        self._deletion.inject(cluster)
-
-    def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """No pod of this identity exists any more."""
-        return self._deletion.verify_injected(cluster, within)
 
 
 @dataclass(slots=True)

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import cached_property
+from typing import Any
+
+from behave.model_type import Status
 
 from support.cluster import ApiError, Cluster, Json
 from support.cluster.workloads import instances, is_ready, is_reserved, takes_pods
+from support.errors import Skipped
 from support.faults import volumes
 from support.faults.processes import Place, unstoppable
 from support.faults.scripts import DATABASE_MEMBER, SERVER_ALONE, Processes
@@ -17,6 +21,14 @@ from support.profiles import Profile
 from support.profiles.model import Postgres, Workload
 from support.running import fence_gate
 from support.running.tags import Tag
+
+
+def skip_if_told(scenario: Any, step: Any) -> None:
+    """A step that has raised Skipped is no error: its scenario is skipped from there on, with the reason."""
+    if isinstance(step.exception, Skipped):
+        reason, step.exception, step.error_message = str(step.exception), None, None
+        step.status = Status.skipped
+        scenario.skip(reason)
 
 
 class Needs:
@@ -115,7 +127,7 @@ class Needs:
         home = self._profile.cluster.namespace
         pods = instances(self._cluster, home, part) if part else []
         ready = [body["metadata"]["name"] for body in pods if is_ready(body)]
-        return Place(home, ready[0], part.container) if part and ready else None
+        return Place(home, ready[0], part.container, part.port) if part and ready else None
 
     @property
     def _serving(self) -> list[Workload]:

@@ -106,11 +106,17 @@ def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "") ->
     if not user:
         bodies.append({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": _metadata(_ACCOUNT, NAMESPACE)})
     by_place: dict[str | None, list[Right]] = {}
-    for right in dict.fromkeys(one for profile, chosen in needed for one in rights_of(profile, [*chosen, _WELCOME])):
+    for right in dict.fromkeys(one for profile, chosen in needed for one in rights_of(profile, _granted(chosen))):
         by_place.setdefault(right.namespace, []).append(right)
     for place, rights in by_place.items():
         bodies += _role(place, rights, subject)
     return yaml.safe_dump_all(bodies, sort_keys=False, width=_WIDTH)
+
+
+def _granted(chosen: Iterable[str]) -> list[str]:
+    """With the uses that no run demands before it begins."""
+    found = [*chosen, _WELCOME]
+    return [*found, "crashes"] if "faults" in found else found
 
 
 @cache
@@ -127,6 +133,7 @@ def _places(profile: Profile) -> dict[str, str | None]:
     databases = profile.postgres.values()
     places |= {key: home for key in ("backup", "cnpg") if any(getattr(one, key) for one in databases)}
     places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
+    places |= {"clusters": None} if profile.own.get("clusters") else {}
     for site in profile.web.values():
         if not (site.address or site.service):
             places["entrance"] = site.entrance

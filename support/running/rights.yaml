@@ -2,7 +2,8 @@
 # begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
 # Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's;
 # `web`, `quota`, `backup` and `cnpg` are `system` again, for a profile that has such a section; `pull_secret` and
-# `own_pull_secret` are `cluster` and `own` again, for a profile that names one.
+# `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `clusters` is `cluster` again, for
+# a system that is given namespaces as its clusters.
 
 look:  # every run: read the system, ask it from inside, bring the observer
   cluster:
@@ -51,6 +52,14 @@ faults:  # scenarios tagged @disruptive or @destructive
     get create patch delete: [jobs, secrets]  # the load
     list: [jobs]  # as the janitor may: nobody can give away what he has not
     get: [pods/log]
+
+crashes:  # printed with `faults`. Without it, only a crash that no shell in the container can deliver is skipped
+  system:
+    patch: [pods/ephemeralcontainers]
+  clusters:
+    get: [pods, pods/exec]
+    create: [pods/exec]
+    patch: [pods/ephemeralcontainers]
 
 fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of their own, whose name is made for them
   cluster:

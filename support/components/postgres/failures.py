@@ -15,9 +15,9 @@ from support.components.postgres.failover import Failover, SecondFailure
 from support.components.postgres.rejoin import Divergence, await_rejoin
 from support.components.workloads.workloads import Pod, Workload
 from support.faults.base import Fault
+from support.faults.crashes import PodsKilled
 from support.faults.divergence import DatabaseDiverged
 from support.faults.machines import NodeCutOff, NodePowerOff
-from support.faults.pods import AllPodsDeleted
 from support.faults.policies import PartsCutOff, Severing
 from support.faults.processes import ProcessesFrozen
 from support.faults.scripts import Processes
@@ -39,7 +39,7 @@ _OWN_ROWS = 10  # that only a former leader has: more than one, so that none can
 
 
 def lose_leader(world: World, loss: str) -> Failover:
-    """The leading member is deleted by force, or all its processes are killed."""
+    """The leading member is killed: restarted in its pod, or replaced."""
     incident = Failover.begin(world)
     incident.once = True
     return incident.strike(world.installation.database.lost(incident.leader, loss), incident.settings.restart())
@@ -219,11 +219,11 @@ def go_own_way(world: World) -> Divergence:
 
 
 def lose_all(world: World) -> Failover:
-    """Every database member is deleted by force at the same moment; they come back with their data."""
+    """Every database member is killed and deleted at the same moment; they come back with their data."""
     database = world.installation.database
     refuse_loss(world, database, lambda: not_persistent(world.installation))
     incident, members = Failover.begin(world), database.ready_pods()
-    fault = AllPodsDeleted(database.system.namespace, [pod.name for pod in members])
+    fault = PodsKilled(database.system.namespace, [pod.name for pod in members])
     return incident.strike(fault, bars.delivered(), members)
 
 

@@ -95,7 +95,8 @@ def restarts_of(system: Installation, part: str, pod: Pod) -> ContainerState:
 
 
 def _place(system: Installation, part: str, pod: Pod) -> Place:
-    return Place(system.namespace, pod.name, system.profile.entry(part).container)
+    entry = system.profile.entry(part)
+    return Place(system.namespace, pod.name, entry.container, entry.port)
 
 
 def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]]:

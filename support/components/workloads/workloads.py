@@ -12,8 +12,9 @@ from support.cluster.workloads import instances, not_started, replica_sets, rest
 from support.components.workloads import grpc_health
 from support.faults import history
 from support.faults.base import Fault
+from support.faults.crashes import PodsKilled, ProcessesKilled
 from support.faults.pods import PodDeleted
-from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
+from support.faults.processes import Place, ProcessesFrozen
 from support.faults.scripts import Processes
 from support.faults.sizes import InstancesStopped
 from support.matchers import ComplaintMatcher, without_complaints
@@ -268,13 +269,15 @@ class Workload:
 
     def place(self, pod: Pod) -> Place:
         """Where the work of an instance is done."""
-        return Place(self.system.namespace, pod.name, self.entry.container)
+        return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
 
     def lost(self, pod: Pod, loss: str = "deleted gently") -> Fault:
-        """An instance is lost: deleted gently, deleted by force, or its processes are killed."""
+        """An instance is lost: "deleted gently"; "killed" and restarted in its pod; or killed and "deleted"."""
         if loss in ("killed", "crashed"):
             return ProcessesKilled(self.place(pod), self.processes)
-        return PodDeleted(self.system.namespace, pod.name, by_force=loss != "deleted gently")
+        if loss == "deleted gently":
+            return PodDeleted(self.system.namespace, pod.name)
+        return PodsKilled(self.system.namespace, [pod.name])
 
     def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """These instances are taken away, so that so many are left; after so many seconds it gets new ones."""

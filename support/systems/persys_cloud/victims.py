@@ -16,8 +16,9 @@ from support.components.victims import CRASHES, SHUT_DOWN, Victim
 from support.components.workloads.replacement import await_full_number, stop_all
 from support.components.workloads.workloads import Pod, Workload, all_pods
 from support.faults.base import Fault, Injection
+from support.faults.crashes import ProcessesKilled
 from support.faults.pods import PodDeleted
-from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
+from support.faults.processes import Place, ProcessesFrozen
 from support.faults.proof import seen
 from support.faults.releases import Released
 from support.faults.scripts import Processes

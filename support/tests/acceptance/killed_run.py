@@ -9,10 +9,11 @@ from support.clients.ways import Way
 from support.cluster import Cluster
 from support.equipment import open_fault_desk
 from support.faults.base import Fault
+from support.faults.crashes import ProcessesKilled
 from support.faults.machines import NodeCutOff, NodeFrozen, NodePowerOff
 from support.faults.pods import PodDeleted
 from support.faults.policies import PartsCutOff
-from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
+from support.faults.processes import Place, ProcessesFrozen
 from support.faults.releases import Released
 from support.faults.scripts import Processes
 from support.faults.volumes import VolumeFull

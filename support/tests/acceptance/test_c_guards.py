@@ -17,8 +17,9 @@ from support.cluster import Cluster
 from support.equipment import guards_of, open_fault_desk
 from support.errors import Refusal
 from support.faults.base import Fault, FaultRunner
+from support.faults.crashes import PodsKilled
 from support.faults.machines import NodeCutOff, NodeFrozen, NodePowerOff
-from support.faults.pods import AllPodsDeleted, PodDeleted, PodsEvicted
+from support.faults.pods import PodDeleted, PodsEvicted
 from support.faults.processes import Place, ProcessesFrozen
 from support.faults.releases import Released
 from support.faults.scripts import Processes
@@ -171,7 +172,7 @@ CASES = [
     Case("instance leaving", "db-1 in", leaving),
     Case("target leaving, beside another", "db-1 is not ready", leaving, lambda: deleted("db-1"), alongside=True),
     Case("instance not made yet", "app in holdfast-lab has 1 of 2 instances", short),
-    Case("nothing is there", "nothing in", fault=lambda: AllPodsDeleted(EMPTY, ["db-0"]), kube={"namespace": EMPTY}),
+    Case("nothing is there", "nothing in", fault=lambda: PodsKilled(EMPTY, ["db-0"]), kube={"namespace": EMPTY}),
     # What would not come back
     Case("claim going", "data is being removed", claim_going),
     Case("claim going, and a machine goes", "data is being removed", claim_going, lambda: powerless("holdfast-2")),

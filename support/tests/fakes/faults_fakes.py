@@ -125,6 +125,7 @@ def ready_pod(name: str, *, ready: bool = True, container: str = "postgres", own
     """A pod with one running container."""
     return {
         "metadata": {"name": name, "ownerReferences": [{"kind": owner, "name": "db"}]},
+        "spec": {"containers": [{"name": container}]},
         "status": {
             "phase": "Running",
             "conditions": [{"type": "Ready", "status": "True" if ready else "False"}],

@@ -9,18 +9,17 @@ import pytest
 
 from support.cluster.errors import ApiError, Unreachable
 from support.cluster.execution import ExecResult
-from support.faults.base import Fault, FaultRunner
+from support.faults.base import FaultRunner
 from support.faults.divergence import DatabaseDiverged
 from support.faults.guards import Guards
 from support.faults.halt import halt
 from support.faults.intents import ByPatch, InContainer, read_all
 from support.faults.machines import ClusterPowerOff, NodeCutOff, NodePowerOff
-from support.faults.pods import AllPodsDeleted, PodDeleted
-from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
+from support.faults.pods import PodDeleted
+from support.faults.processes import Place, ProcessesFrozen
 from support.faults.proof import FaultFailed
 from support.faults.roles import CacheMasterMove, DatabaseSwitchover, HandoverAsked, _is_suitable
 from support.faults.scripts import DATABASE_MEMBER, Processes
-from support.faults.workers import WorkerLost
 from support.observers.observer import RedisAnswerError
 from support.observers.run import ObserverError
 from support.tests.fakes.faults_fakes import FakeCluster, shop
@@ -125,31 +124,6 @@ def test_a_deleted_pod_is_proven_by_its_id() -> None:
     injection = faults.inject(PodDeleted("shop", "db-0", by_force=True), within=0.1)
     assert "is gone" in injection.proof
     assert faults.end_all() == ["the pod's controller makes another one"]
-
-
-def test_a_kill_is_proven_by_another_start_of_the_container() -> None:
-    cluster = shop()
-
-    def answer(pod: str, command: Sequence[str]) -> ExecResult:
-        cluster.objects["pods", "shop", "db-0"]["status"]["containerStatuses"][0]["containerID"] = "two"
-        raise Unreachable(0, "stream broke", "the container ended")
-
-    cluster.answer = answer
-    assert "was ended" in runner(cluster).inject(ProcessesKilled(PLACE, DATABASE_MEMBER), within=0.1).proof
-
-
-def test_a_server_that_is_process_1_goes_with_its_pod_which_gets_a_second_of_notice() -> None:
-    cluster = shop()
-    cluster.answer = lambda pod, command: ExecResult("", "process 1 is never a target", 64)
-    assert "was ended" in runner(cluster).inject(ProcessesKilled(PLACE, [Processes.CACHE]), within=0.1).proof
-    assert ("delete pods db-0" in cluster.mutations, cluster.notices) == (True, [1])
-
-
-def test_a_kill_without_such_processes_is_told() -> None:
-    cluster = shop()
-    cluster.answer = lambda pod, command: ExecResult("", "no such process: cache", 65)
-    with pytest.raises(FaultFailed, match="no such process"):
-        runner(cluster).inject(ProcessesKilled(PLACE, [Processes.CACHE]), within=0.1)
 
 
 class Nodes:
@@ -293,20 +267,10 @@ def test_rows_of_its_own_are_proved_and_only_a_leader_gets_them() -> None:
         DatabaseDiverged(PLACE, "shop", "probe.ledger", "hf:l", 10).precheck(cluster.as_cluster())
 
 
-def test_several_pods_are_deleted_at_once_and_nobody_elses() -> None:
-    cluster = shop()
-    injection = runner(cluster).inject(AllPodsDeleted("shop", ["db-0", "db-1"]))
-    assert [pod["metadata"]["name"] for pod in cluster.list("pods", "shop")] == ["db-2"]
-    assert injection.proof == "2 pods are gone"
-
-
-@pytest.mark.parametrize(
-    "fault", [PodDeleted("shop", "db-0", by_force=True), AllPodsDeleted("shop", ["db-1"]), WorkerLost(PLACE)]
-)
-def test_a_pod_is_gone_only_when_its_machine_says_so(fault: Fault) -> None:
+def test_a_pod_is_gone_only_when_its_machine_says_so() -> None:
     """With no notice at all a successor could use the volume beside it."""
     cluster = shop()
-    runner(cluster).inject(fault)
+    runner(cluster).inject(PodDeleted("shop", "db-0", by_force=True))
     assert set(cluster.notices) == {1}
 
 

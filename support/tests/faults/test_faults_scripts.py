@@ -1,140 +1,121 @@
-"""The shell fragments on real processes: stopped with their end armed first, going on, killed; never process 1."""
-
-from __future__ import annotations
+"""The shell scripts on real processes in a PID namespace: the right ones are found, stopped, resumed and killed."""
 
 import shutil
-import subprocess
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 from hamcrest import equal_to
 
 from support.faults import scripts
 from support.faults.scripts import Processes
-from support.waiting import Deadline, eventually
+from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
+from support.waiting import eventually
 
-NAME = "(redis|valkey|keydb)-server"
-# The scripts act on a whole container; here they get a name of their own and see no process but the test's.
-OTHER = "hf-frozen-cup"
-EVERYONE = "in /proc/[0-9]*/status"  # who is let go on
-
-
-@pytest.fixture
-def sleeper(tmp_path: Path) -> Iterator[subprocess.Popen[bytes]]:
-    program = shutil.copy(shutil.which("sleep") or "/bin/sleep", tmp_path / OTHER)
-    process = subprocess.Popen([program, "60"])
-    yield process
-    process.kill()
-    process.wait()
+pytestmark = needs_root
+SERVES = "import socket, time; s = socket.create_server(('', 8080)); open('ready', 'w'); time.sleep(99)"
 
 
-def run(command: list[str], *pids: int) -> subprocess.CompletedProcess[str]:
-    ours = [word.replace(NAME, OTHER) for word in command]
-    ours = [word.replace(EVERYONE, " ".join(["in", *(f"/proc/{pid}/status" for pid in pids)])) for word in ours]
-    return subprocess.run(ours, capture_output=True, text=True, timeout=10, check=False)
+def program(folder, name, source="sleep"):
+    return shutil.copy(shutil.which(source), folder / name)
 
 
-def state(pid: int) -> str:
-    """The kernel's letter, but S for R, too: whoever has just been let go on may be at work when it is looked at."""
-    return run(scripts.states([pid])).stdout.split()[1].replace("R", "S")
+def states(running, pids):
+    """The kernel's letters, but S for R, too: whoever has just been resumed may be at work."""
+    return {line.split()[1].replace("R", "S") for line in running.exec(scripts.states(pids)).stdout.splitlines()}
 
 
-def test_a_frozen_process_goes_on_by_itself(sleeper: subprocess.Popen[bytes]) -> None:
-    told = run(scripts.freeze([Processes.CACHE], 5.0), sleeper.pid)  # seconds: the stop must come before its end
+def found(running, which, port=0):
+    told = running.exec(scripts.find([which], port))
     assert told.returncode == 0, told.stderr
-    assert told.stdout.split() == [str(sleeper.pid)]
-    assert state(sleeper.pid) == "T"
-
-    def look(_: Deadline) -> str:
-        return state(sleeper.pid)
-
-    # It comes after five seconds; on a busy machine the shell that brings it starts late.
-    eventually(look, equal_to("S"), 20.0, "the end that was armed before the stop")
-
-
-def test_a_frozen_process_is_let_go_on_at_once(sleeper: subprocess.Popen[bytes]) -> None:
-    run(scripts.freeze([Processes.CACHE], 2.0), sleeper.pid)
-    assert state(sleeper.pid) == "T"
-    assert run(scripts.resume(), sleeper.pid).returncode == 0
-    assert state(sleeper.pid) == "S"
-
-
-def test_a_killed_process_is_gone(sleeper: subprocess.Popen[bytes]) -> None:
-    assert run(scripts.kill([Processes.CACHE])).returncode == 0
-    assert sleeper.wait(timeout=5) == -9
-    assert state(sleeper.pid) == "gone"
-
-
-@pytest.mark.parametrize("make", [scripts.kill, lambda which: scripts.freeze(which, 5.0)])
-def test_without_the_process_nothing_is_touched(make: object) -> None:
-    told = run(make([Processes.CACHE]))  # type: ignore[operator]
-    assert told.returncode == 65
-    assert "no such process: cache" in told.stderr
-
-
-@pytest.mark.parametrize("make", [scripts.kill, lambda which: scripts.freeze(which, 5.0)])
-def test_process_1_is_never_a_target(make: object) -> None:
-    command = [word.replace(f"tree \"$(root '{NAME}')\"", "echo 1") for word in make([Processes.CACHE])]  # type: ignore[operator]
-    told = subprocess.run(command, capture_output=True, text=True, timeout=10, check=False)
-    assert told.returncode == 64
-    assert "process 1 is never a target" in told.stderr
+    return [int(word) for word in told.stdout.split()]
 
 
 @pytest.fixture
-def container(tmp_path: Path) -> Iterator[int]:
-    """The number of an init process that has started a program with two children, and then something else."""
-    program = shutil.copy(shutil.which("bash") or "/bin/bash", tmp_path / OTHER)
-    init = subprocess.Popen(
-        ["bash", "-c", f"{program} -c 'sleep 60 & sleep 60 & wait' & sleep 60 & wait"], start_new_session=True
-    )
-
-    def both(_: Deadline) -> bool:
-        started = children(init.pid)
-        return len(started) == 2 and len(children(started[0])) == 2
-
-    eventually(both, equal_to(True), 5.0, "the children have started")
-    yield init.pid
-    subprocess.run(["pkill", "-KILL", "-s", str(init.pid)], check=False)
-    init.wait()
+def cache(tmp_path):
+    """A Redis below a launcher that lives on without it."""
+    script = f"{program(tmp_path, 'redis-server')} 99 & until grep -q redis /proc/$!/comm; do :; done; >ready; sleep 99"
+    with container(tmp_path, "sh", "-c", script) as running:
+        yield running
 
 
-def children(pid: int) -> list[int]:
-    listed = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True, check=False)
-    return [int(word) for word in listed.stdout.split()]
+def test_a_frozen_process_goes_on_by_itself(cache):
+    pids = [int(word) for word in cache.exec(scripts.freeze([Processes.CACHE], 4.0)).stdout.split()]
+    assert (states(cache, pids), cache.names(pids)) == ({"T"}, ["redis-server"])
+    eventually(lambda _: states(cache, pids), equal_to({"S"}), 20.0, "the end that was armed before the stop")
 
 
-def inside(init: int, command: list[str], parent: int = 0) -> list[str]:
-    """The command as if this process were number 1, and had started what `parent` has."""
-    command = [word.replace("/proc/1/", f"/proc/{init}/") for word in command]
-    return [word.replace("$1 == 1", f"$1 == {init}").replace("$2 == 1", f"$2 == {parent or init}") for word in command]
+def test_a_frozen_process_is_let_go_on_at_once(cache):
+    pids = [int(word) for word in cache.exec(scripts.freeze([Processes.CACHE], 60.0)).stdout.split()]
+    assert states(cache, pids) == {"T"}
+    assert cache.exec(scripts.resume()).returncode == 0
+    assert states(cache, pids) == {"S"}
 
 
-def test_the_main_process_is_stopped_with_its_children_and_nothing_else(container: int) -> None:
-    program, beside = children(container)
-    pids = [int(word) for word in run(inside(container, scripts.freeze([Processes.APPLICATION], 2))).stdout.split()]
-    assert pids == [program, *children(program)]
-    assert {state(pid) for pid in pids} == {"T"}
-    assert state(beside) == "S"
-    run(scripts.resume(), *pids)
-    assert {state(pid) for pid in pids} == {"S"}
+def test_a_kill_ends_when_the_process_has(cache):
+    pids = found(cache, Processes.CACHE)
+    assert cache.exec(scripts.kill([Processes.CACHE])).returncode == 0
+    assert states(cache, pids) <= {"gone", "Z"}
 
 
-def test_only_a_child_of_the_main_process_is_killed(container: int) -> None:
-    program, _ = children(container)
-    first, other = children(program)
-    assert run(inside(container, scripts.kill_child(program))).returncode == scripts.NO_PROCESS
-    assert run(inside(container, scripts.kill_child(first))).returncode == 0
-    eventually(lambda _: state(first) in ("gone", "Z"), equal_to(True), 20.0, "the signal takes effect")
-    assert (state(other), state(program)) == ("S", "S")
+def test_a_whole_container_is_all_but_its_launcher(cache):
+    assert {"redis-server", "sleep"} <= set(cache.names(found(cache, Processes.CONTAINER)))
+    assert 1 not in found(cache, Processes.CONTAINER)
 
 
-def test_where_containers_see_each_other_the_main_process_is_the_first_of_its_own(container: int) -> None:
-    command = [word.replace("/proc/1/cgroup", "/dev/null") for word in scripts.find([Processes.MAIN])]
-    told = run([word.replace("below 0", f"below {container}").replace("-lt $$", "-ne $$") for word in command])
-    assert told.stdout.split() == [str(children(container)[0])]
+@pytest.mark.parametrize("make", [scripts.kill, lambda which: scripts.freeze(which, 5.0)])
+@pytest.mark.parametrize("which", [Processes.SERVER, Processes.SUPERVISOR])
+def test_without_the_process_nothing_is_touched(cache, make, which):
+    told = cache.exec(make([Processes.CACHE, which]))
+    assert (told.returncode, told.stderr.strip()) == (scripts.NO_PROCESS, f"no such process: {which}")
+    assert states(cache, found(cache, Processes.CACHE)) == {"S"}
 
 
-def test_a_program_that_starts_helpers_of_its_own_name_is_process_1_itself(container: int) -> None:
-    told = run(inside(children(container)[1], scripts.find([Processes.MAIN]), parent=children(container)[0]))
-    assert (told.returncode, told.stderr.strip()) == (scripts.PROCESS_1, "process 1 is never a target")
+@pytest.mark.parametrize("port", [0, 8080])
+@pytest.mark.parametrize("which", [Processes.APPLICATION, Processes.MAIN, Processes.CONTAINER])
+def test_a_log_helper_is_not_taken_for_a_server_that_is_process_1(tmp_path, which, port):
+    with container(tmp_path, "sh", "-c", f'sleep 99 & exec {PYTHON} -c "{SERVES}"') as running:
+        for command in (scripts.freeze([which], 5.0, port), scripts.kill([which], port)):
+            assert running.exec(command).returncode == scripts.PROCESS_1
+        assert states(running, [1, 2]) == {"S"}
+
+
+def test_the_server_is_who_listens_on_the_port(tmp_path):
+    with container(tmp_path, "sh", "-c", f'sleep 99 & ({PYTHON} -c "{SERVES}"; true) & wait') as running:
+        (name,) = running.names(found(running, Processes.APPLICATION, 8080))
+    assert name.startswith("python")
+
+
+def test_patroni_is_found_below_runit(tmp_path):
+    """As in Spilo: a shell is the first child, and runsv has the word on its command line."""
+    (tmp_path / "patroni").write_text("import time; open('ready', 'w'); time.sleep(99)")
+    runsv = f"{program(tmp_path, 'runsv', 'sh')} -c '{PYTHON} {tmp_path}/patroni postgres.yml; true' patroni"
+    with container(tmp_path, "sh", "-c", f"({runsv}; true) & wait") as running:
+        (name,) = running.names(found(running, Processes.SUPERVISOR))
+    assert name.startswith("python")
+
+
+@pytest.fixture
+def workers(tmp_path):
+    """A launcher has started a program with two children, and then something else."""
+    started = f"{program(tmp_path, 'celery', 'bash')} -c 'sleep 99 & sleep 99 & >ready; wait'"
+    with container(tmp_path, "sh", "-c", f"{started} & sleep 99 & wait") as running:
+        yield running
+
+
+def test_without_a_listener_the_first_child_of_the_launcher_is_stopped_with_its_children(workers):
+    pids = [int(word) for word in workers.exec(scripts.freeze([Processes.APPLICATION], 60, 8080)).stdout.split()]
+    assert (workers.names(pids)[0], len(pids), states(workers, pids)) == ("celery", 3, {"T"})
+    assert states(workers, set(found(workers, Processes.CONTAINER)) - set(pids)) - {"gone"} == {"S"}
+
+
+def test_only_a_child_of_the_main_process_is_killed(workers):
+    main, first, other = found(workers, Processes.APPLICATION)
+    assert workers.exec(scripts.kill_child(main)).returncode == scripts.NO_PROCESS
+    assert workers.exec(scripts.kill_child(first)).returncode == 0
+    eventually(lambda _: states(workers, [first]) <= {"gone", "Z"}, equal_to(True), 20.0, "the signal takes effect")
+    assert states(workers, [main, other]) == {"S"}
+
+
+def test_where_containers_see_each_other_process_1_is_nobodys(workers):
+    foreign = [word.replace("ours() { ", 'ours() { [ "$1" -ne 1 ] && ') for word in scripts.find([Processes.MAIN])]
+    told = workers.exec([word.replace("$(below 0)", "1 $(below 1)") for word in foreign])
+    assert workers.names(told.stdout.split()) == ["celery"]

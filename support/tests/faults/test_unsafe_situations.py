@@ -15,11 +15,12 @@ from support.cluster.errors import Unreachable, error_for
 from support.equipment import guards_of, open_fault_desk
 from support.errors import ExitCode, Refusal
 from support.faults.base import Fault, FaultRunner
+from support.faults.crashes import ProcessesKilled
 from support.faults.intents import ByItself, Intent
 from support.faults.lease import LABEL, RunLease
 from support.faults.machines import NodeCutOff, NodeFrozen, NodePowerOff
 from support.faults.pods import PodDeleted
-from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
+from support.faults.processes import Place, ProcessesFrozen
 from support.faults.proof import FaultFailed
 from support.faults.scripts import DATABASE_MEMBER, Processes
 from support.limits import Limits

@@ -14,15 +14,15 @@ from support.cluster.rights import Right
 from support.errors import ExitCode, Refusal
 from support.faults import guards, janitor
 from support.faults.base import Fault
+from support.faults.crashes import PodsKilled, ProcessesKilled
 from support.faults.load import Rush
 from support.faults.machines import ClusterPowerOff, NodePowerOff
-from support.faults.pods import AllPodsDeleted, PodDeleted, PodsEvicted
+from support.faults.pods import PodDeleted, PodsEvicted
 from support.faults.policies import PartsCutOff
-from support.faults.processes import Place, ProcessesFrozen, ProcessesKilled
+from support.faults.processes import Place, ProcessesFrozen
 from support.faults.releases import Released
 from support.faults.scripts import DATABASE_MEMBER, Processes
 from support.faults.sizes import SizeSet
-from support.faults.workers import WorkerLost
 from support.profiles import Profile, load_profile
 from support.running import rights
 from support.tests.fakes.api_fake import FakeApi
@@ -47,10 +47,9 @@ PLACE = Place(SYSTEM, "one", "postgres")
 FAULTS: list[Fault] = [
     PodDeleted(SYSTEM, "one", by_force=True),
     PodsEvicted(SYSTEM, ["one"]),
-    AllPodsDeleted(SYSTEM, ["one"]),
+    PodsKilled(SYSTEM, ["one"]),
     ProcessesFrozen([PLACE], [Processes.SERVER], 9),
     ProcessesKilled(PLACE, DATABASE_MEMBER),
-    WorkerLost(PLACE),
     Released(SYSTEM, "django", {}, "version 2.0.0", 9),
     SizeSet(SYSTEM, "django", 3),
     PartsCutOff([PLACE], {}, [], {}, [], 9),
@@ -95,7 +94,7 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    of_the_shop = [use for use in rights.uses() if use != "clusters"]
+    of_the_shop = [use for use in rights.uses() if use not in ("clusters", "crashes")]
     assert rights.uses_promised(PROFILE) == of_the_shop
     models = load_profile("bud-stack")
     assert rights.uses_promised(models) == ["look", "faults", "clusters"]
@@ -103,6 +102,13 @@ def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
     assert rights.uses_promised(PROFILE.model_copy(update={"promises": ["nothing-yet"]})) == ["look"]
     elsewhere = rights.uses_promised(PROFILE, machines=False)
     assert elsewhere == [use for use in of_the_shop if use != "machines"], "nobody cuts the power of their machines"
+
+
+def test_the_right_to_crash_is_printed_with_the_faults_and_never_demanded() -> None:
+    grant = (SYSTEM, "", "pods/ephemeralcontainers", "patch", "")
+    assert grant in set(granted(rights.manifest([(PROFILE, ["look", "faults"])])))
+    assert grant not in set(granted(rights.manifest([(PROFILE, ["look"])])))
+    assert "crashes" not in rights.uses_of([{"disruptive", "destructive"}])
 
 
 def test_no_line_of_the_table_is_overruled_by_a_later_one() -> None:

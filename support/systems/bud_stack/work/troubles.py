@@ -10,7 +10,7 @@ from support.components import incident
 from support.components.fault_injection import after_a_loss, injector, warm_up
 from support.components.workloads.replacement import Deletion
 from support.expect import expect
-from support.faults.pods import BY_FORCE
+from support.faults.crashes import PodsKilled
 from support.systems.bud_stack.checks import await_moment, left, not_accepted, nothing_wrong, often
 from support.systems.bud_stack.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, BudStack, platform_of
 from support.systems.bud_stack.questions import asking
@@ -51,8 +51,11 @@ def kill_instance(world: World) -> None:
     deployed = orders.the_model(platform_of(world))
     if not (pods := deployed.target.instances(deployed.name)):
         raise Unknown("no instance of the model is ready that could be killed")
+    fault, cluster = PodsKilled(deployed.target.namespace, [pods[0].name]), deployed.target.cluster
+    fault.precheck(cluster)
+    fault.arm(cluster, world.suite.profile.observer.image)
     world.things.put(Hit(SYSTEM_CLOCK.now(), pods[0].name))
-    deployed.target.cluster.delete("pods", pods[0].name, deployed.target.namespace, grace=BY_FORCE)
+    fault.inject(cluster)
 
 
 def delete_workload(world: World) -> None:

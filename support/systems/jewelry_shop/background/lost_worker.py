@@ -10,7 +10,8 @@ from typing import Any
 from support.components.fault_injection import injector
 from support.components.workloads.workloads import Pod, Workload
 from support.faults.base import Fault
-from support.faults.workers import ChildKilled, WorkerLost
+from support.faults.crashes import PodsKilled
+from support.faults.workers import ChildKilled
 from support.systems.jewelry_shop.background.valuations import WORKER, LostWorker, Valuation, progress, worker_named
 from support.systems.jewelry_shop.shop import JewelryShop, shop_of
 from support.waiting import SYSTEM_CLOCK, Unknown
@@ -28,7 +29,7 @@ def lose(world: World, what: str) -> Valuation:
     valuation, system, ready = world.things.get(Valuation), shop_of(world), injector(world)
     pod = worker_named(system, progress(valuation))
     place = system.the(Workload, WORKER).place(pod)
-    fault: Fault = WorkerLost(place)
+    fault: Fault = PodsKilled(place.namespace, [place.pod])
     if what == "process":
         pid = working_process(_active(system, pod), pod.name, valuation.id)
         fault = ChildKilled(place, pid)

@@ -1,0 +1,59 @@
+"""Process 1 of a real PID namespace ends by SIGKILL, and hears nothing before it."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from support.faults.crashes import agent
+from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
+
+pytestmark = needs_root
+AGENT = [PYTHON, "-I", "-S", "-c", Path(agent.__file__).read_text()]
+START = """
+import ctypes, signal, socket, subprocess, threading, time
+def warned(*_): open("warned", "w")
+"""
+WARY = "for one in 'TERM INT HUP QUIT XCPU'.split(): signal.signal(signal.Signals['SIG' + one], warned)\n"
+NO_PTRACE = "ctypes.CDLL(None).prctl(4, 0)\n"  # PR_SET_DUMPABLE: as Yama does, it keeps tracers out
+READY = "open('ready', 'w')\n"
+IDLE = {
+    "server": f"server = socket.create_server(('', 8080))\n{READY}while True: server.accept()[0].close()",
+    "threads": f"threading.Thread(target=time.sleep, args=[99]).start()\n{READY}time.sleep(99)",
+    "master": f"signal.signal(signal.SIGCHLD, slice); subprocess.Popen(['sleep', '99'])\n{READY}time.sleep(99)",
+}
+
+
+@pytest.mark.parametrize("kind", IDLE)
+@pytest.mark.parametrize(("denial", "way"), [("", "PTRACE_O_EXITKILL"), (NO_PTRACE, "RLIMIT_CPU")])
+def test_an_idle_process_1_is_killed_without_warning(tmp_path, kind, denial, way):
+    with container(tmp_path, PYTHON, "-c", START + WARY + denial + IDLE[kind]) as running:
+        told = running.exec([*AGENT, "kill", "0,8080"])
+        assert (told.returncode, running.signal_that_ended_it()) == (137, 9), told.stderr
+    assert way in told.stdout.splitlines()[-2:]
+    assert ("RLIMIT_CPU" in told.stdout) == bool(denial)
+    assert not (tmp_path / "warned").exists()
+
+
+def test_a_process_1_that_nothing_wakes_keeps_its_limits(tmp_path):
+    with container(tmp_path, PYTHON, "-c", f"{START}{NO_PTRACE}{READY}time.sleep(99)") as running:
+        assert running.exec([*AGENT, "kill", "0"]).returncode == agent.DORMANT
+        assert "unlimited" in Path(f"/proc/{running.init}/limits").read_text().splitlines()[1]
+
+
+def test_the_owner_of_process_1_is_told(tmp_path):
+    with container(tmp_path, "sh", "-c", "touch ready; exec sleep 99") as running:
+        assert json.loads(running.exec([*AGENT, "look"]).stdout) == {"user": 0, "group": 0}
+
+
+def test_in_a_shared_namespace_nothing_is_killed_that_is_not_the_containers(tmp_path):
+    with container(tmp_path, "sh", "-c", "sleep 99 & touch ready; wait") as running:
+        assert running.exec([*AGENT, "look", "id-of-another-container"]).returncode == agent.NO_PROCESS
+        running.exec([*AGENT, "kill", "0", "id-of-another-container"])
+        assert running.names([1, 2]) == ["sh", "sleep"]
+
+
+def test_an_ephemeral_container_in_a_namespace_of_its_own_is_noticed(tmp_path):
+    with container(tmp_path, PYTHON, "-c", f"{START}{READY}time.sleep(99)  # holdfast-crash") as running:
+        told = running.exec([*AGENT, "look"])
+    assert (told.returncode, "targetContainerName" in told.stdout) == (agent.NO_PROCESS, True)

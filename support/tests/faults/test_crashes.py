@@ -1,0 +1,165 @@
+"""Crashes: which way is taken, that no deletion comes before the SIGKILL, and what counts as proof."""
+
+import json
+
+import pytest
+from behave.model_type import Status
+from behave.parser import parse_feature
+
+from support.cluster.errors import ApiError, Unreachable
+from support.cluster.execution import ExecResult
+from support.errors import Refusal, Skipped
+from support.evidence.outcome import scenario_outcome
+from support.faults.base import FaultRunner
+from support.faults.crashes import PodsKilled, ProcessesKilled, agent, ephemeral
+from support.faults.guards import Guards
+from support.faults.processes import Place
+from support.faults.proof import FaultFailed
+from support.faults.scripts import PROCESS_1, Processes
+from support.running.needs import skip_if_told
+from support.tests.fakes.faults_fakes import FakeCluster, shop
+
+PLACE = Place("shop", "db-0", "postgres")
+NO_SHELL = ApiError(500, "command did not run", 'OCI runtime exec failed: exec: "sh": executable file not found')
+
+
+class Node(FakeCluster):
+    """Starts ephemeral containers, and ends the target as a test says."""
+
+    def __init__(self, shell, kill=137, end=None, owner=(10001, 10001)):
+        super().__init__()
+        self.objects = shop().objects
+        self.shell, self.kill, self.end, self.owner, self.added = shell, kill, end, owner, []
+        self.state = {"running": {}}
+        self.pod = self.objects["pods", "shop", "db-0"]
+
+    def patch(self, kind, name, body, namespace=None, **_):
+        self.added += body["spec"]["ephemeralContainers"]
+        self.pod["status"]["ephemeralContainerStatuses"] = [{"name": self.added[-1]["name"], "state": self.state}]
+
+    def exec(self, namespace, pod, command, *, container, **_):
+        if "look" in command:
+            return ExecResult(json.dumps(dict(zip(("user", "group"), self.owner, strict=True))), "", 0)
+        killing = "kill" in command or "kill -KILL" in command[-1]
+        told = self.kill if killing else self.shell
+        if killing:
+            self.mutations.append(f"kill {pod} from {container[:14]}")
+            if self.end:
+                self.pod["status"]["containerStatuses"][0]["state"] = {"terminated": {"containerID": "one", **self.end}}
+        if isinstance(told, Exception):
+            raise told
+        return ExecResult("RLIMIT_CPU\n", "", told)
+
+    def inject(self, fault):
+        runner = FaultRunner(self.as_cluster(), Guards(self.as_cluster(), "run"), "run", image="theirs:1")
+        return runner.inject(fault, within=0.1).proof
+
+    @property
+    def harm(self):
+        return [one for one in self.mutations if one.startswith(("kill", "delete pods"))]
+
+
+def crash():
+    return ProcessesKilled(PLACE, [Processes.CACHE])
+
+
+@pytest.mark.parametrize("shell", [PROCESS_1, NO_SHELL])
+def test_what_no_shell_reaches_is_killed_from_an_ephemeral_container_and_not_deleted(shell):
+    node = Node(shell, end={"exitCode": 137, "reason": "Error"})
+    assert "RLIMIT_CPU to cache in shop/db-0: its container ended with exit code 137" in node.inject(crash())
+    assert node.harm == ["kill db-0 from holdfast-crash"]
+    assert [(one["image"], one["targetContainerName"]) for one in node.added] == [("theirs:1", "postgres")]
+
+
+def test_where_a_shell_reaches_the_server_no_further_right_is_needed():
+    node = Node(0, kill=0)
+    node.forbidden.add(("patch", "pods"))
+    assert "they are gone" in node.inject(crash())
+    assert (node.harm, node.added) == (["kill db-0 from postgres"], [])
+
+
+@pytest.mark.parametrize("fault", [crash, lambda: PodsKilled("shop", ["db-0"])])
+def test_without_the_right_the_scenario_is_skipped_with_the_grant(fault):
+    node = Node(NO_SHELL)
+    node.forbidden.add(("patch", "pods"))
+    with pytest.raises(Skipped, match="has no shell, and this account may not patch pods/ephemeralcontainers in shop"):
+        node.inject(fault())
+    assert node.mutations == []
+
+
+@pytest.mark.parametrize(
+    "end", [None, {"exitCode": 0, "reason": "Completed"}, {"exitCode": 137, "reason": "OOMKilled"}]
+)
+def test_a_process_1_that_has_not_ended_by_the_sigkill_is_no_proof(end):
+    with pytest.raises(FaultFailed, match=r"must have ended|has ended otherwise"):
+        Node(PROCESS_1, kill=Unreachable(0, "broke", "") if end is None else 137, end=end).inject(crash())
+
+
+def test_the_ephemeral_container_takes_the_user_that_process_1_really_has():
+    node = Node(NO_SHELL, end={"exitCode": 137}, owner=(65532, 0))
+    node.inject(crash())
+    context = node.added[-1]["securityContext"]
+    assert (context["runAsUser"], context["runAsGroup"], context["runAsNonRoot"]) == (65532, 0, True)
+
+
+def test_it_asks_for_no_more_than_its_target():
+    theirs = {"privileged": True, "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "Localhost"}}
+    pod = {"spec": {"containers": [{"name": "app", "securityContext": theirs}]}}
+    context = ephemeral.body_of(pod, "app", "name", "image", (1, 1))["securityContext"]
+    assert (context["capabilities"], context["seccompProfile"]) == ({"drop": ["ALL"]}, {"type": "RuntimeDefault"})
+    assert ("privileged" in context, context["allowPrivilegeEscalation"]) == (False, False)
+
+
+def test_an_image_that_cannot_be_pulled_is_told_with_the_key():
+    node = Node(NO_SHELL)
+    node.state = {"waiting": {"reason": "ErrImagePull", "message": "not found"}}
+    with pytest.raises(FaultFailed, match=r"ErrImagePull, not found.*observer\.image"):
+        node.inject(crash())
+    assert node.harm == []
+
+
+def test_a_pod_is_deleted_only_after_all_its_containers_were_killed():
+    node = Node(0)
+    node.pod["status"]["initContainerStatuses"] = [
+        {"name": "sidecar", "state": {"running": {}}},
+        {"name": "over", "state": {"terminated": {}}},
+    ]
+    node.inject(PodsKilled("shop", ["db-0"]))
+    assert (sorted(node.harm[:2]), node.harm[2:]) == (
+        ["kill db-0 from postgres", "kill db-0 from sidecar"],
+        ["delete pods db-0"],
+    )
+    assert node.notices[0] == 1, "with no grace at all a successor could use the volume beside it"
+    assert [pod["metadata"]["name"] for pod in node.list("pods", "shop")] == ["db-1", "db-2"]
+
+
+def test_a_pod_whose_processes_live_on_is_not_shut_down_instead():
+    node = Node(0, kill=agent.SURVIVED)
+    with pytest.raises(FaultFailed, match="SIGKILL did not reach"):
+        node.inject(PodsKilled("shop", ["db-0"]))
+    assert node.harm == ["kill db-0 from postgres"]
+
+
+def test_a_pod_that_is_not_there_is_refused():
+    with pytest.raises(Refusal, match="Nothing runs"):
+        Node(0).inject(PodsKilled("shop", ["db-9"]))
+
+
+def test_a_dormant_process_1_gets_its_sigkill_from_the_kubelet_unless_a_hook_would_warn_it():
+    assert "the kubelet" in Node(NO_SHELL, kill=agent.DORMANT).inject(PodsKilled("shop", ["db-0"]))
+    node = Node(NO_SHELL, kill=agent.DORMANT)
+    node.pod["spec"]["containers"][0]["lifecycle"] = {"preStop": {"sleep": {"seconds": 5}}}
+    with pytest.raises(FaultFailed, match="was not crashed"):
+        node.inject(PodsKilled("shop", ["db-0"]))
+    assert "delete pods db-0" not in node.harm
+
+
+def test_a_step_that_cannot_be_done_skips_its_scenario_with_the_reason():
+    (scenario,) = parse_feature("Feature: f\n Scenario: s\n  Given a\n  When b\n  Then c").scenarios
+    given, when, _ = scenario.steps
+    given.status, when.status, when.exception = Status.passed, Status.error, Skipped("no right")
+    skip_if_told(scenario, given)
+    assert not scenario.should_skip
+    skip_if_told(scenario, when)
+    outcome = scenario_outcome(scenario, [])
+    assert (outcome.status, outcome.message) == ("skipped", "no right")
