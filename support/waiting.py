@@ -104,6 +104,14 @@ class Unknown(Exception):
     """Nothing could be observed, so nothing is known: behave says "error", the report "broken", never green."""
 
 
+class ShutOut(Unknown):
+    """A server runs and does not let the suite in. `certain`: it has said so itself, and no later look will differ."""
+
+    def __init__(self, message: str, *, certain: bool) -> None:
+        super().__init__(message)
+        self.certain = certain
+
+
 Observe = Callable[[Deadline], T]
 
 
@@ -231,6 +239,8 @@ class _Look(Generic[T]):
         try:
             self._good = [self._observe(deadline)]
         except self._retrying as error:
+            if isinstance(error, ShutOut) and error.certain:
+                raise
             self._error, self._right_since = error, float("inf")
             self.timeline.add(self.elapsed, f"({error})")
             return
@@ -241,6 +251,8 @@ class _Look(Generic[T]):
         self._right_since = min(self._right_since, self._clock.now()) if right else float("inf")
 
     def failure(self, reason: str, duration: str) -> Exception:
+        if isinstance(self._error, ShutOut):
+            return self._error
         if not self._good:
             return Unknown(f"{reason}: nothing could be observed ({duration}).\nLast error: {self._error}")
         short = f"as promised, but only for the last {self.right_for:.1f} s" if self.right_for >= 0 else ""

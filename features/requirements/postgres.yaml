@@ -51,8 +51,8 @@ requirements:
   title: Every confirmed write is stored exactly once in every database, even after the old leader has come back.
   priority: P0
   evidence: >-
-    the settings by which writes are confirmed; what the writers were told beside what each database has, when all are
-    back, and after a last restart of all of them
+    the settings by which writes are confirmed, for every database and every role that may log in; no unlogged table;
+    what the writers were told beside what each database has, when all are back, and after a last restart of all of them
   limit: none lost, doubled or altered, of at least 200 before and 200 after the failure
   harm: disruptive
 - id: PG-105

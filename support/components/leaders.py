@@ -87,6 +87,14 @@ def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
     return without_complaints("nothing confirmed that the leader alone has", lambda risks: risks)
 
 
+def nothing_stopped(world: World) -> str:
+    """What a refusal has spared, in words that hold also after an earlier fault of the scenario."""
+    from support.components.fault_injection import Injector  # here: it imports the stores, which import this module
+
+    made = world.things.find(Injector)
+    return "nothing more was stopped after the earlier fault" if made and made.struck else "nothing was stopped"
+
+
 def refuse_loss(world: World, store: Led, more: Callable[[], Sequence[str]] = tuple) -> None:
     """Raises Refusal when confirmed data could go with the leader, or for `more` reasons, unless that is allowed."""
     if world.installation.profile.allow.data_loss:
@@ -94,6 +102,7 @@ def refuse_loss(world: World, store: Led, more: Callable[[], Sequence[str]] = tu
     if risks := [*more(), *store.risks(Deadline(_LOOK_S))]:
         raise Refusal(
             f"Confirmed data could be lost with the leader of the {store.name}: {'; '.join(risks)}.",
-            'Nothing was stopped. Where the data is for tests only, say so in the profile: allow: {data_loss: "..."}',
+            f"{nothing_stopped(world).capitalize()}. "
+            'Where the data is for tests only, say so in the profile: allow: {data_loss: "..."}',
             ExitCode.UNSAFE_TARGET,
         )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
@@ -107,6 +107,13 @@ class CloudNativePG:
         """See Manager. Copies follow the address for writes, whoever is behind it."""
         del pod, within
         return None, ""
+
+    def stopped(self) -> Collection[str]:
+        """See Manager. Such a member fails its readiness probe."""
+        return ()
+
+    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """See Manager. It is asked through the API server alone."""
 
     def settings(self) -> Mapping[str, Any]:
         """See Manager."""

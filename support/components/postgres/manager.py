@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Protocol
 
 from support.cluster import Json
@@ -25,6 +25,12 @@ class Manager(Protocol):
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
         """Whom a member takes for the leader, and why it does not say; None: members are not told who leads."""
+
+    def stopped(self) -> Collection[str]:
+        """The members whose PostgreSQL it knows not to be running."""
+
+    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """Raises ShutOut if these errors of `named_by` mean that the suite is kept out. `pods` have answered SQL."""
 
     def settings(self) -> Mapping[str, Any]:
         """The live settings of the failover: `synchronous_mode`, `pause` and its own; empty when unreadable."""

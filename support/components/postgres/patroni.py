@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from support.clients.http import Answer
 from support.cluster import Json, NotFound
 from support.components.postgres.settings import FailoverSettings, failover_settings
+from support.components.workloads.access import Access, shut_out
 from support.components.workloads.workloads import Pod
 from support.faults.base import Fault
 from support.faults.roles import DatabaseSwitchover, HandoverAsked
@@ -21,6 +22,8 @@ if TYPE_CHECKING:
 
 _ASK_S = 3.0  # seconds; one that is well answers in milliseconds
 _LEADING = ("leader", "master", "primary", "standby_leader")
+_RUNNING = ("running", "streaming", "in archive recovery")
+_PLAIN = "The suite asks Patroni over plain HTTP: serve its REST API without `restapi.certfile`."
 
 
 class Patroni:
@@ -28,6 +31,7 @@ class Patroni:
 
     def __init__(self, database: Postgres, entry: model.Patroni) -> None:
         self._database, self._entry, self._system = database, entry, database.system
+        self._access = Access(database, entry.port, "patroni.port", _PLAIN, [database.entry.port])
 
     def leader(self, address: Json) -> str:
         """See Manager. Often its record is on that very object, so that both change at the same moment."""
@@ -41,8 +45,24 @@ class Patroni:
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
         """See Manager."""
         answer = self._ask(pod, "/cluster", within)
+        foreign = answer.status < 500 and not (isinstance(answer.body, dict) and "members" in answer.body)
+        if answer.status and foreign and not self._access.proven:  # with 5xx Patroni tells of its own trouble
+            seen = f"{pod.name} answers GET /cluster on port {self._entry.port} with {answer.status} and no members"
+            remedy = (
+                f"Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`). {_PLAIN}"
+            )
+            raise shut_out(self._database.name, seen, remedy)
         members = (answer.body or {}).get("members", []) if isinstance(answer.body, dict) else []
         return [str(one["name"]) for one in members if one.get("role") in _LEADING], answer.error
+
+    def stopped(self) -> Collection[str]:
+        """See Manager."""
+        members = self._told("/cluster").get("members", [])
+        return [str(one["name"]) for one in members if one.get("state", "running") not in _RUNNING]
+
+    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """See Manager."""
+        self._access.judge(pods, errors, running=len(pods) >= self._database.entry.least)
 
     def settings(self) -> Mapping[str, Any]:
         """See Manager."""

@@ -25,6 +25,7 @@ def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: 
 def write(system: Installation) -> Traffic:
     """Somebody writes to whoever leads, each time on a new connection to the address for writes."""
     database, ledger = system.database, new_ledger(system)
+    database.demand_access()
     # Before there is anything to remove; undone after the writers have ended and the database is whole again.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     database.own_table.make(ledger)

@@ -50,6 +50,7 @@ class Connection:
                 prepare_threshold=None,
                 sslmode="prefer",
                 gssencmode="disable",
+                client_encoding="utf8",  # from a database in SQL_ASCII, text would come as bytes
                 application_name="holdfast-observer",
                 options=f"-c statement_timeout={int(statement_s * 1000)}",  # milliseconds
             )

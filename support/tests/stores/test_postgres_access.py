@@ -1,0 +1,125 @@
+"""A PostgreSQL or Patroni that keeps the suite out is unknown, with a remedy; a dispute about the leader is red."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from support.components import leaders
+from support.components.fault_injection import injector
+from support.components.postgres import writer
+from support.tests.stores.lab import PASSWORD, certificate, free_port, until
+from support.tests.stores.postgres_lab import Members, patroni, running
+from support.waiting import Broken, ShutOut
+from support.world import World
+
+
+def one_leads(world: World) -> None:
+    leaders.demand_one_leader(world, world.installation.database)
+
+
+def loses_nothing(world: World) -> None:
+    world.eventually(world.installation.database.risks, leaders.keeps_everything(), 0.1, "Data can be lost")
+
+
+@pytest.fixture(scope="module")
+def roles(members: Members) -> Iterator[None]:
+    members.do(f"CREATE ROLE asleep PASSWORD '{PASSWORD}'")
+    yield
+    members.do("DROP ROLE asleep")
+
+
+def test_the_account_of_the_readme_is_enough(members: Members, tmp_path: Path) -> None:
+    world = members.scenario(tmp_path)
+    loses_nothing(world)
+    assert not injector(world).struck
+
+
+@pytest.mark.usefixtures("roles")
+@pytest.mark.parametrize(
+    ("account", "told"),
+    [
+        ({"secret": "passwords/wrong"}, "password authentication failed.*into the Secret passwords/wrong"),
+        ({"database": "Gone"}, 'does not exist.*CREATE DATABASE "Gone" OWNER holdfast'),
+        ({"user": "outcast"}, "pg_hba.conf rejects.*host postgres outcast"),
+        ({"user": "asleep"}, "ALTER ROLE asleep LOGIN"),
+        ({"user": "app"}, "GRANT pg_monitor TO app"),
+    ],
+)
+def test_an_account_that_is_turned_away(members: Members, tmp_path: Path, account: dict[str, str], told: str) -> None:
+    for step in (one_leads, loses_nothing, injector):
+        with pytest.raises(ShutOut, match=f'(?s)cannot get into "orders".*{told}') as raised:
+            step(members.scenario(tmp_path, account))
+        assert raised.value.certain, "so that nobody waits for it"
+        assert PASSWORD not in str(raised.value)
+
+
+def test_no_writer_begins_with_a_wrong_password(members: Members, tmp_path: Path) -> None:
+    with pytest.raises(ShutOut, match="password authentication failed"):
+        writer.write(members.scenario(tmp_path, {"secret": "passwords/wrong"}).installation)
+
+
+@pytest.mark.parametrize("closed", [("port",), ("api",), ("port", "api")], ids=" and ".join)
+def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
+    members: Members, tmp_path: Path, closed: tuple[str, ...]
+) -> None:
+    world: Any = members.scenario(tmp_path)
+    world.installation.cluster.deny_all()
+    world.installation.observer.dropped = {getattr(members, which) for which in closed}
+    with pytest.raises(ShutOut, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny") as raised:
+        one_leads(world)
+    (policy,) = re.findall("echo '(.*)'", str(raised.value))
+    (rule,) = json.loads(policy)["spec"]["ingress"]
+    assert {one["port"] for one in rule["ports"]} == {members.port, members.api}
+
+
+def test_a_port_on_which_nobody_listens(members: Members, tmp_path: Path) -> None:
+    with pytest.raises(ShutOut, match=r"(?s)refuses connections in every pod.*key `port`"):
+        one_leads(members.scenario(tmp_path, port=free_port()))
+    with pytest.raises(ShutOut, match=r"(?s)refuses connections in every pod.*key `patroni.port`"):
+        one_leads(members.scenario(tmp_path, patroni={"port": free_port()}))
+
+
+def test_an_api_that_wants_tls_or_a_sign_in(members: Members, tmp_path: Path) -> None:
+    with patroni(certificate=certificate(tmp_path)) as port, pytest.raises(ShutOut, match=r"(?s)wants TLS.*plain HTTP"):
+        one_leads(members.scenario(tmp_path, patroni={"port": port}))
+    with patroni(status=401) as port, pytest.raises(ShutOut, match="with 401"):
+        one_leads(members.scenario(tmp_path, patroni={"port": port}))
+
+
+@pytest.mark.parametrize(
+    ("named", "told"), [(("db-0", "db-1"), "db-1 takes db-1 for the leader"), (("db-0",), "db-1 .*(?i:connect)")]
+)
+def test_a_patroni_that_disagrees_or_is_down_is_red(
+    members: Members, tmp_path: Path, named: tuple[str, ...], told: str
+) -> None:
+    with patroni(named) as port, pytest.raises(Broken, match=f"(?s)not certain who leads.*{told}"):
+        one_leads(members.scenario(tmp_path, patroni={"port": port}))
+
+
+def test_what_is_lost_after_all_have_answered_is_red(members: Members, tmp_path: Path) -> None:
+    world: Any = members.scenario(tmp_path)
+    injector(world)
+    world.installation.observer.dropped = {members.port}
+    with pytest.raises(Broken, match="db-0 does not answer"):
+        one_leads(world)
+
+
+def test_a_member_that_is_down_and_a_second_primary_are_red(tmp_path: Path) -> None:
+    with running() as own:
+        world = own.scenario(tmp_path)
+        own.stop(1)
+        with pytest.raises(Broken, match="db-1 does not answer"):
+            one_leads(world)
+        own.start(1)
+        until(lambda: own.do("SELECT 1", member=1), "the replica is back")
+        worlds = [own.scenario(tmp_path), own.scenario(tmp_path, patroni={"port": free_port()})]
+        own.do("SELECT pg_promote()", member=1)
+        for world in worlds:
+            with pytest.raises(Broken, match="db-0, db-1 accepts writes"):
+                one_leads(world)

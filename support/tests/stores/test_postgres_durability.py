@@ -1,0 +1,103 @@
+"""The data-loss guard sees every setting by which a real PostgreSQL confirms a write too early."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from support.components import leaders
+from support.components.fault_injection import injector
+from support.errors import Refusal
+from support.tests.stores.postgres_lab import Members
+from support.waiting import Deadline, ShutOut
+
+OFF, ON = "SET synchronous_commit = off", "SET synchronous_commit = on"
+EARLY = "a write is confirmed before a second member has it on disk: synchronous_commit is"
+
+
+@pytest.fixture(autouse=True)
+def as_before(members: Members) -> Iterator[None]:
+    yield
+    members.do("DELETE FROM pg_db_role_setting", "DROP TABLE IF EXISTS sales", "ALTER ROLE app LOGIN")
+    members.do("DROP TABLE IF EXISTS baskets", database="app")
+    members.replayed()
+    for member in (0, 1):
+        members.configure("synchronous_commit", "on", member)
+        members.configure("fsync", "on", member)
+
+
+def risks(members: Members, folder: Path, account: Any = (), **entry: Any) -> list[str]:
+    return members.scenario(folder, account, **entry).installation.database.risks(Deadline(10))
+
+
+@pytest.mark.parametrize(
+    ("statements", "told"),
+    [
+        (f"ALTER DATABASE app {OFF}", "off for the database app"),
+        (f"ALTER ROLE postgres {OFF}", "off for the role postgres"),
+        (f"CREATE TABLE sales (); ALTER ROLE app {OFF}", "off for the role app"),
+        (f"ALTER ROLE app IN DATABASE app {OFF}", "off for the role app in the database app"),
+        (f"ALTER ROLE ALL {OFF}", "off for every role"),
+        (f"ALTER DATABASE app {OFF}; ALTER ROLE app {ON}", "off for the database app"),
+        ("ALTER ROLE app SET \"Synchronous_Commit\" = 'FALSE'", "false for the role app"),
+        ("ALTER ROLE app SET synchronous_commit = local", "local for the role app"),
+        ("ALTER ROLE app SET synchronous_commit = remote_write", "remote_write for the role app"),
+        ("ALTER ROLE app SET synchronous_commit = remote_apply", ""),
+        (f"ALTER ROLE app NOLOGIN; ALTER ROLE app {OFF}", ""),
+        (f"ALTER DATABASE postgres {ON}", ""),
+        ("CREATE TABLE sales ()", ""),
+    ],
+)
+def test_a_setting_of_any_database_or_login_role_is_named(
+    members: Members, tmp_path: Path, statements: str, told: str
+) -> None:
+    members.do(statements)
+    assert risks(members, tmp_path) == ([f"{EARLY} {told}"] if told else [])
+
+
+@pytest.mark.parametrize(("member", "scope"), [(0, "the server"), (1, "the server db-1, a replica")])
+def test_the_settings_of_each_server_count(members: Members, tmp_path: Path, member: int, scope: str) -> None:
+    members.configure("synchronous_commit", "local", member)
+    members.configure("fsync", "off", member)
+    unflushed = f"a write is confirmed before it is on disk: fsync is off for {scope}"
+    assert risks(members, tmp_path) == [unflushed, f"{EARLY} local for {scope}"]
+
+
+@pytest.mark.parametrize(("own", "user"), [("DATABASE postgres", "holdfast"), ("ROLE postgres", "postgres")])
+def test_a_safe_setting_of_the_suite_s_own_session_hides_nothing(
+    members: Members, tmp_path: Path, own: str, user: str
+) -> None:
+    members.configure("synchronous_commit", "off")
+    members.do(f"ALTER {own} {ON}")
+    assert risks(members, tmp_path, {"user": user}) == [f"{EARLY} off for the server"]
+
+
+def test_a_server_s_setting_that_cannot_be_seen_is_unknown(members: Members, tmp_path: Path) -> None:
+    members.do(f"ALTER ROLE holdfast {ON}")
+    with pytest.raises(ShutOut, match="ALTER ROLE holdfast RESET synchronous_commit"):
+        risks(members, tmp_path)
+
+
+def test_an_unlogged_table_of_another_database_is_a_risk(members: Members, tmp_path: Path) -> None:
+    members.do("CREATE UNLOGGED TABLE baskets (id int PRIMARY KEY)", database="app")
+    assert risks(members, tmp_path) == ["a crash empties the unlogged tables of the database app: baskets"]
+
+
+@pytest.mark.parametrize(("value", "found"), [("local", 0), ("off", 1)])
+def test_without_failover_its_own_disk_is_enough(members: Members, tmp_path: Path, value: str, found: int) -> None:
+    members.do(f"ALTER DATABASE app SET synchronous_commit = {value}")
+    assert len(risks(members, tmp_path, patroni=None)) == found
+
+
+def test_a_refusal_says_whether_something_was_stopped_before_it(members: Members, tmp_path: Path) -> None:
+    members.do(f"ALTER DATABASE app {OFF}")
+    world = members.scenario(tmp_path)
+    database, ready = world.installation.database, injector(world)
+    with pytest.raises(Refusal, match=r"(?s)off for the database app.*Nothing was stopped\."):
+        leaders.refuse_loss(world, database)
+    ready.struck = True
+    with pytest.raises(Refusal, match=r"Nothing more was stopped after the earlier fault\."):
+        leaders.refuse_loss(world, database)
