@@ -1,6 +1,8 @@
 """The suite's own table in a PostgreSQL: made for those who write in a scenario, and removed after it.
 
 Where the account may make none there is one already, in a schema that the profile names.
+Logical replication sends no DDL, so a subscriber stops for good at the first row of a table that it does not have:
+nothing is ever written to a table that it would be sent.
 """
 
 from __future__ import annotations
@@ -11,6 +13,22 @@ from support.clients.sql import QuestionFailed, SqlClient
 from support.errors import ExitCode, Refusal
 
 _OWN = "holdfast"  # the schema that is made
+# Raises an error that names whatever would stream the table. Plug-ins other than pgoutput decode every table.
+_UNPUBLISHED = """
+DO $$ DECLARE takers text; BEGIN
+    SELECT string_agg(taker, ', ' ORDER BY taker) INTO takers FROM (
+        SELECT format('the publication %I', pubname) AS taker FROM pg_publication WHERE puballtables
+        UNION SELECT format('the publication %I', pubname) FROM pg_publication_tables
+        WHERE schemaname = '{schema}' AND tablename = 'ledger'
+        UNION SELECT format('the logical replication slot %I (%s)', slot_name, plugin) FROM pg_replication_slots
+        WHERE database = current_database() AND plugin <> 'pgoutput'
+    ) AS found;
+    IF takers IS NOT NULL THEN
+        RAISE EXCEPTION '% of the database %', takers, quote_ident(current_database()) USING ERRCODE = '{code}';
+    END IF;
+END $$
+"""
+_PUBLISHED = "HF001"  # the SQLSTATE of that error
 # No unique key: a doubled write must be visible. Address and timeline are those of the member that stores the row.
 _MAKE = """
 DROP TABLE IF EXISTS holdfast.ledger;
@@ -65,12 +83,23 @@ class OwnTable:
         self._sql, self._leader, self._schema = sql, leader, schema
 
     def make(self, ledger: str) -> None:
-        """Makes it anew, unless it is there already. Raises Refusal when the account may not, else QuestionFailed."""
-        if self._schema:
-            return
+        """Makes it anew, unless it is there already.
+
+        Raises Refusal when the account may not, or when logical replication would take it in; else QuestionFailed.
+        """
+        # One transaction: the check sees what an event trigger has done with the new table, and undoes it all.
+        statements = self._unpublished if self._schema else f"{_MAKE.format(ledger=ledger)};{self._unpublished}"
         try:
-            self._sql.ask(self._leader, _MAKE.format(ledger=ledger), within=_FORGOTTEN_S)
+            self._sql.ask(self._leader, statements, within=_FORGOTTEN_S)
         except QuestionFailed as error:
+            if error.sqlstate == _PUBLISHED:
+                raise Refusal(
+                    f"The suite's table {table_in(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
+                    "and a subscriber without that table would stop.",
+                    "Nothing was written. Give the suite a database of its own: CREATE DATABASE holdfast OWNER <its "
+                    "user>; and in the profile's `account`: `database: holdfast`, without `table_schema`.",
+                    ExitCode.UNSAFE_TARGET,
+                ) from error
             if error.sqlstate != _FORBIDDEN:
                 raise
             raise Refusal(
@@ -94,6 +123,13 @@ class OwnTable:
         """Removes rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
         return self._ask(_OF_NOBODY, sorted(dead))
 
+    @property
+    def _unpublished(self) -> str:
+        return _UNPUBLISHED.format(schema=self._schema or _OWN, code=_PUBLISHED)
+
     def _ask(self, statement: str, parameter: object) -> int:
+        """Deletes rows, unless a subscriber would be sent that."""
+        if self._sql.code(self._leader, self._unpublished, within=_FORGOTTEN_S) == _PUBLISHED:
+            return 0
         whole = statement.format(table=table_in(self._schema))
         return int(self._sql.value(self._leader, whole, [parameter], within=_FORGOTTEN_S))
