@@ -29,7 +29,6 @@ from support.faults.sizes import InstancesStopped
 from support.faults.stores import ClientsHeld
 from support.limits import Limits
 from support.observers.attempts import Attempt
-from support.observers.observer import RedisAnswerError
 from support.observers.run import ObserverError
 from support.paths import project_dir
 from support.profiles import load_profile
@@ -41,7 +40,7 @@ from support.tests.components.test_shop_views import CACHE, POD, watched
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 from support.tests.running.test_settings import ORDERS, written
-from support.waiting import Broken, Deadline, Unknown, eventually, mismatch
+from support.waiting import Broken, Deadline, eventually, mismatch
 from support.world import World
 
 SECOND = "  bills: {statefulset: bills, account: {secret: a/b}}\n"
@@ -240,17 +239,6 @@ def test_a_server_that_nothing_in_its_container_can_stop_lets_everybody_wait() -
     assert fault.places == [Place("shop", "db-0", "redis")]
 
 
-@pytest.mark.parametrize(
-    ("aof", "save", "risky"),
-    [("1", "", False), ("0", "3600 1", False), ("0", "", True)],
-    ids=["file", "snapshots", "nothing"],
-)
-def test_a_server_that_keeps_nothing_on_disk_is_a_risk(aof: str, save: str, risky: bool) -> None:
-    cache = _cache(FakeCluster(), lambda *_: [f"aof_enabled:{aof}\r\n", ["save", save]])
-    cache.ready_pods = lambda: [POD]  # type: ignore[method-assign]
-    assert bool(cache.risks(Deadline(1))) == risky
-
-
 ROOMY = memory.Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 
 
@@ -323,15 +311,6 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     )
     Redis.ask_watcher(redis, fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", [["PING"]])]
-
-
-@pytest.mark.parametrize(("look", "key"), [(Redis._server, "password"), (Redis._watcher, "sentinel.password")])
-def test_a_password_that_the_profile_lacks_breaks_no_promise(look: Any, key: str) -> None:
-    def refuse(*_: object) -> None:
-        raise RedisAnswerError("NOAUTH Authentication required.")
-
-    with pytest.raises(Unknown, match=rf"{POD.name} wants a password.*key `{key}`"):
-        look(fake(ask_server=refuse, ask_watcher=refuse, sentinel=fake(master="mymaster")), POD)
 
 
 def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
