@@ -25,6 +25,11 @@ _ENDANGERED = Endangered(
 _TAKEOVER_S = 30.0  # seconds that PG-103 promises
 _ASYNCHRONOUS = "copies are asynchronous: confirmed writes can be lost in a failover (PG-104)"
 _PAUSED = "automatic failover is paused: nobody takes over (PG-102, PG-103, PG-106)"
+PUBLICATIONS = "postgresql.cnpg.io/v1/publications"
+_OWN_DATABASE = "holdfast"  # proposed where the application's is published
+_UNPUBLISHED = "no publication of its database may take in new tables"
+_PUBLISHES = re.compile(r"FOR\s+ALL\s+TABLES|TABLES\s+IN\s+SCHEMA", re.IGNORECASE)
+_OFF = ("off", "false", "no", "0")
 _LEADING = ("master", "primary")  # values of the label that tells a role
 # Managers that keep their records where the cluster does not show them.
 _MANAGERS = re.compile(r"patroni|repmgr|stolon", re.IGNORECASE)
@@ -87,6 +92,12 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
     first = (spec.get("bootstrap") or {}).get("initdb") or {}
     secret, database = first.get("secret", {}).get("name") or f"{name}-app", first.get("database", "app")
     user = first.get("owner", database)
+    account = f"to see how the members copy each other it needs GRANT pg_monitor TO {user}"
+    if _is_published(around, name, database, first):
+        account += f"; {database} is published, so it needs CREATE DATABASE {_OWN_DATABASE} OWNER {user}"
+        database = _OWN_DATABASE
+    else:
+        account += f"; {_UNPUBLISHED}"
     entry = {
         "cnpg": {"cluster": name},
         "replicas": one.size,
@@ -104,8 +115,17 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
         risks.append(f"{cause} (PG-102, PG-103)")
     elif cause := timing.takeover().cause(_TAKEOVER_S):
         risks.append(f"{cause} (PG-103)")
-    account = f"to see how the members copy each other it needs GRANT pg_monitor TO {user}"
     return _found(one, "which CloudNativePG fails over", entry, risks, account=account)
+
+
+def _is_published(around: Namespace, cluster: str, database: str, initdb: Json) -> bool:
+    """Whether a Publication object, or the SQL that made the database, publishes tables that are made later."""
+    specs = [one["spec"] for one in around.all(PUBLICATIONS)]
+    targets = [one["target"] for one in specs if (one["cluster"]["name"], one["dbname"]) == (cluster, database)]
+    whole = any(
+        one.get("allTables") or any("tablesInSchema" in part for part in one.get("objects", [])) for one in targets
+    )
+    return whole or any(map(_PUBLISHES.search, initdb.get("postInitApplicationSQL", [])))
 
 
 def _bare(one: Workload, server: Json) -> Found:
@@ -126,7 +146,7 @@ def _found(
     entry: Mapping[str, Any],
     risks: Sequence[str],
     unseen: Sequence[str] = (),
-    account: str = "an account with fewer rights will do",
+    account: str = f"an account with fewer rights will do; {_UNPUBLISHED}",
 ) -> Found:
     what = f"a PostgreSQL of {one.size} members" if one.size > 1 else "a single PostgreSQL"
     lacking = [word for word in ("secret", "user") if not entry["account"][word]]
@@ -176,8 +196,9 @@ def _risks_of(size: int, settings: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _careless(server: Mapping[str, Any]) -> bool:
-    """Whether a write is confirmed before another member has it, although one copies at once."""
-    return str((server.get("parameters") or {}).get("synchronous_commit")).lower() in ("off", "false", "local")
+    """Whether a write is confirmed before another member has it on disk, although one copies at once."""
+    said = {name: str(value).lower() for name, value in (server.get("parameters") or {}).items()}
+    return said.get("synchronous_commit") in (*_OFF, "local", "remote_write") or said.get("fsync") in _OFF
 
 
 def _role(one: Workload) -> dict[str, str]:
@@ -196,7 +217,10 @@ def _entry(one: Workload, server: Json, services: Sequence[Json]) -> dict[str, A
     (secret, variable), settings = one.password(server, _PASSWORDS), one.settings(server)
     named = (variable.replace("PASSWORD", word) for word in ("USERNAME", "USER"))
     user = next((settings[name] for name in named if name in settings), "postgres")
-    database = next((settings[name] for name in _DATABASES if settings.get(name)), "postgres")
+    # The application's database may be published. A superuser can make the suite's table in the one for maintenance.
+    official = "POSTGRES_USER" in settings and "bitnami" not in str(server.get("image"))  # which makes a superuser
+    databases = () if user == "postgres" or "SUPERUSER" in variable or official else _DATABASES
+    database = next((settings[name] for name in databases if settings.get(name)), "postgres")
     account = {"secret": secret, "user": user, "database": database}
     reached = one.reached(port_of(server, _PORT), services[:1])
     return {**one.entry(server, _PORT), **reached, "account": account, **one.volume(server)}

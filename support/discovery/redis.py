@@ -21,7 +21,8 @@ _TAKEOVER_S = 30.0  # seconds that RD-102 and RD-103 promise
 _MONITOR = re.compile(r"sentinel monitor ([\w.-]+) \S+ \S+ (\d+)")
 _SILENCE = re.compile(r"down-after-milliseconds \S+ (\d+)")
 _USUAL_SILENCE_MS = "30000"  # where a file says nothing of it
-_APPENDS, _SAVES = re.compile(r"appendonly\s+no\b"), re.compile(r"""\bsave\s+(""|'')""")
+_APPENDS, _SAVES = re.compile(r"""appendonly[\s"']+(yes|no)\b"""), re.compile(r"""\bsave\s+(""|'')""")
+_PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)")
 _EVICTS = re.compile(r"maxmemory-policy\s+(allkeys|volatile)-")
 
 
@@ -84,11 +85,25 @@ def _entry(one: Workload, server: Json) -> dict[str, Any]:
     }
 
 
+def _appends(one: Workload, server: Json) -> str:
+    """Whether it keeps an append-only file: yes, no, or empty when that cannot be seen."""
+    text = one.text(server)
+    command, _, files = text.partition("\n")
+    variables = [value for name, value in one.settings(server).items() if name.endswith("_AOF_ENABLED")]
+    said = _APPENDS.findall("\n".join([*(f"appendonly {value}" for value in variables), files, command]))
+    if said:
+        return str(said[-1])  # as Redis reads them: the last line counts, and arguments come after files
+    # A whole configuration, or a command line without one, that says nothing of it leaves Redis's default.
+    return "no" if re.search(r"^\s*save\s", files, re.MULTILINE) or _PLAIN_START.match(command) else ""
+
+
 def _risks(one: Workload, server: Json) -> Iterator[str]:
     yield from one.risks(server, _ENDANGERED)
     text = one.text(server)
-    if _APPENDS.search(text) and _SAVES.search(text):
+    if _appends(one, server) == "no" and _SAVES.search(text):
         yield "nothing is kept on disk: a server comes back empty, and its copies follow it (RD-104, RD-105)"
+    elif _appends(one, server) == "no":
+        yield "there is no append-only file: a crash loses every write since the last snapshot (RD-104, RD-105)"
     if _EVICTS.search(text):
         yield "values are thrown away when the memory is full (RD-107)"
 
@@ -116,6 +131,7 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
     unseen = [
         *([] if quorum else ["how many Sentinels must agree that the master is away"]),
         *([] if silent_ms else ["how long a silent master is borne"]),
+        *([] if _appends(one, server) else ["whether it keeps an append-only file, without which a crash loses data"]),
     ]
     what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' if sentinel.size > 1 else ''} of {sentinel.name} watch"
     comments = {"sentinel": "add their password (secret/key) if the Sentinels want one"}
