@@ -6,8 +6,8 @@
 #   evidence  what independent observation proves the promise
 #   limit     the usual one; a profile may change it (`limits`), with a reason, and the report says so
 #   harm      none | disruptive (undone afterwards, runs alone)
-# A server without append-only file and snapshots comes back empty, and its copies follow. Then RD-102 to RD-106 stop
-# nothing unless the profile allows the loss of data (`allow`).
+# After a crash a server without append-only file comes back empty or with its last snapshot, and its copies follow. Then
+# RD-102 to RD-106 stop nothing unless the profile allows the loss of data (`allow`).
 
 requirements:
 
@@ -32,7 +32,9 @@ requirements:
   capability: Failover
   title: Data can be saved again within 30 seconds after the leader is killed.
   priority: P0
-  evidence: writers inside the cluster that ask a watcher for the leader before each write, as programs do
+  evidence: >-
+    writers inside the cluster that ask a watcher for the leader before each write, as programs do; the limit holds for
+    writes that a copy has, and the report says how long no write at all was accepted
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
 - id: RD-103
@@ -47,8 +49,8 @@ requirements:
   title: Everything that was confirmed with a copy is still there, even after the old leader has come back.
   priority: P0
   evidence: >-
-    what each server keeps on disk; each write is confirmed when a copy has it, and is looked for on every server
-    afterwards
+    every server has an append-only file; each write is confirmed when a copy has it, and is looked for on every
+    server afterwards
   limit: none lost, of at least 200 before and 200 after the failure
   harm: disruptive
 - id: RD-105

@@ -8,10 +8,11 @@ from typing import Self
 
 from support.components.fault_injection import injector, warm_up
 from support.components.incident import Figure, Incident, Judged, judge_after_end
-from support.components.leaders import demand_one_leader, refuse_loss
+from support.components.leaders import demand_one_leader, nothing_stopped, refuse_loss
 from support.components.postgres.cluster import ClusterView
 from support.components.postgres.settings import PAUSED, FailoverSettings
 from support.components.traffic import DIRECT
+from support.components.workloads.cordons import refuse_cordoned
 from support.components.workloads.workloads import Pod
 from support.faults.base import Injection
 from support.observers import bars
@@ -48,8 +49,10 @@ class Failover(Incident):
         it is not certain who leads: the fault might hit the wrong member.
         """
         system = world.installation
+        refuse_cordoned(system)
         if system.database.manager.timing(system.database.view(Deadline(_LOOK_S)).settings, system.clients()).paused:
-            raise Broken(f"The database would not come back by itself, so nothing was stopped.\nSeen:      {PAUSED}")
+            reason = f"The database would not come back by itself, so {nothing_stopped(world)}."
+            raise Broken(f"{reason}\nSeen:      {PAUSED}")
         refuse_loss(world, system.database)
         if not injector(world).struck:  # after an earlier fault of the scenario a member may rightly be silent
             demand_one_leader(world, system.database)

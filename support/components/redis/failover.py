@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Self
 
 from support.components.fault_injection import warm_up
@@ -12,11 +12,15 @@ from support.components.incident import Figure, Incident, keeps_the_promise
 from support.components.leaders import refuse_loss
 from support.components.redis.cluster import CacheView, Watcher, Watchers, alone, blind_watchers
 from support.components.redis.writer import read_at
+from support.components.traffic import CACHE
+from support.components.workloads.cordons import refuse_cordoned
 from support.components.workloads.workloads import Pod
 from support.evidence.attach import attach_table
+from support.evidence.outages import Outage
 from support.expect import expect
 from support.matchers import ComplaintMatcher, without_complaints
 from support.observers.attempts import Attempt
+from support.observers.downtime import Downtime, Moment, back_since, downtime
 from support.observers.ledger import LedgerVerdict
 from support.observers.verdicts import Measurement
 from support.waiting import Deadline, Unknown
@@ -40,6 +44,7 @@ class MasterFailover(Incident):
     @classmethod
     def begin(cls, world: World) -> Self:
         """Before the fault, with enough writes confirmed. Raises Unknown when there is no master."""
+        refuse_cordoned(world.installation)
         refuse_loss(world, world.installation.cache)
         warm_up(world)
         view = world.installation.cache.view()
@@ -74,7 +79,25 @@ class MasterFailover(Incident):
         after = master.pod.name if master else "nobody"
         how = "in place" if after == self.leader.name else "promotion"
         uncopied = sum(one.outcome == "uncopied" for one in self.traffic.attempts(self.traffic.leading))
-        return [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a copy", str(uncopied))]
+        found = [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a copy", str(uncopied))]
+        return [*found, ("plain writes away", str(self.plain_writes()))] if self.traffic.leading == CACHE else found
+
+    def plain_writes(self, since: Moment | None = None) -> Downtime:
+        """How long no master accepted a SET, whether or not a replica had it; ends the writers."""
+        journal, until = self.traffic.stop(), self.traffic.settled_until
+        attempts = [
+            replace(one, outcome="ok") if one.outcome == "uncopied" else one
+            for one in journal.attempts(self.traffic.leading)
+            if journal.steady_since <= one.start < until
+        ]
+        return back_since(attempts, since, self.fault) if since else downtime(attempts, self.fault)
+
+    def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
+        """Customers wait until a write is accepted; the verdict also waits until a replica has it."""
+        if seen.probe != CACHE:
+            return Incident._outage(self, seen, limit, since)
+        plain = replace(seen, bounds=self.plain_writes(since))
+        return replace(Incident._outage(self, plain, limit, since), who="cache writes")
 
 
 def lose_master(world: World, loss: str) -> MasterFailover:
@@ -254,4 +277,7 @@ def demand_writes_again(world: World, store: str, limit: float) -> None:
         return
     judged = world.incident.judge(limit)
     matcher = keeps_the_promise(f"writes confirmed within {limit:g} s")
-    expect(judged, matcher, f"The {store} did not accept new data again in time: {judged.verdict.reason}")
+    cache = world.find_incident(MasterFailover)
+    accepted = cache is not None and cache.traffic.leading == CACHE and cache.plain_writes().upper <= limit
+    what = "accepted new data, but did not copy it" if accepted else "did not accept new data"
+    expect(judged, matcher, f"The {store} {what} again in time: {judged.verdict.reason}")

@@ -1,0 +1,61 @@
+"""What a failover of a store tells of its customers, and when it is refused."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from support.components.postgres.failover import Failover
+from support.components.redis.failover import MasterFailover, demand_writes_again
+from support.components.traffic import CACHE, Traffic
+from support.components.workloads.cordons import refuse_cordoned
+from support.errors import ExitCode, Refusal
+from support.evidence.outages import Outage
+from support.tests.components import test_shop_views as views
+from support.tests.components.test_incident import seen_by
+from support.tests.components.test_one_database import NAMES, SPACE, world  # noqa: F401 (a fixture)
+from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
+from support.tests.fakes.faults_fakes import machine
+from support.world import Things
+
+
+def lost_master(refused: float, uncopied: float) -> Any:
+    """Writes fail for so many seconds, and no replica has them for so many more."""
+    since = FAULT + refused
+    found = attempts(CACHE, refused)
+    run = ended([replace(one, outcome="uncopied") if since <= one.start < since + uncopied else one for one in found])
+    traffic = Traffic(run, "l", CACHE, run.journal, who="programs", written="writes")
+    incident = seen_by(happened(MasterFailover(NO_WORLD, traffic, views.POD, views.CACHE)))
+    incident.world.incident, incident.world.find_incident = incident, lambda _: incident
+    incident.world.things = Things()
+    return incident
+
+
+def test_customers_of_a_cache_wait_until_a_write_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
+    shown: list[Outage] = []
+    monkeypatch.setattr(Outage, "attach", lambda outage: shown.append(outage))
+    figures = dict(lost_master(2.2, 5).judge(30).figures)
+    assert [(one.least, one.most) for one in shown] == [pytest.approx((2.2, 2.2), abs=0.2)]
+    assert figures["plain writes away"].startswith("2.")
+    assert figures["programs away"].startswith("7.")
+
+
+@pytest.mark.parametrize(
+    ("refused", "uncopied", "told"), [(2, 40, "accepted new data, but did not copy it"), (42, 0, "did not accept")]
+)
+def test_a_late_copy_is_not_told_as_a_refused_write(refused: float, uncopied: float, told: str) -> None:
+    with pytest.raises(AssertionError, match=f"The cache {told}"):
+        demand_writes_again(lost_master(refused, uncopied).world, "cache", 30)
+
+
+@pytest.mark.parametrize("kind", [Failover, MasterFailover])
+def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any, kind: Any) -> None:  # noqa: F811
+    cluster = world.installation.cluster
+    cluster.put("nodes", machine("one") | {"spec": {"unschedulable": True}})
+    with pytest.raises(Refusal, match="kubectl uncordon one") as refusal:
+        kind.begin(world)
+    assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
+    cluster.objects["pods", SPACE, NAMES[0]]["spec"]["nodeName"] = "two"
+    refuse_cordoned(world.installation)
