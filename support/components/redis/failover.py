@@ -86,7 +86,7 @@ class MasterFailover(Incident):
         """How long no master accepted a SET, whether or not a replica had it; ends the writers."""
         journal, until = self.traffic.stop(), self.traffic.settled_until
         attempts = [
-            replace(one, outcome="ok") if one.outcome == "uncopied" else one
+            self.traffic.noticed(one)
             for one in journal.attempts(self.traffic.leading)
             if journal.steady_since <= one.start < until
         ]
@@ -94,10 +94,8 @@ class MasterFailover(Incident):
 
     def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
         """Customers wait until a write is accepted; the verdict also waits until a replica has it."""
-        if seen.probe != CACHE:
-            return Incident._outage(self, seen, limit, since)
-        plain = replace(seen, bounds=self.plain_writes(since))
-        return replace(Incident._outage(self, plain, limit, since), who="cache writes")
+        noticed = replace(seen, bounds=self.plain_writes(since)) if seen.probe == CACHE else seen
+        return Incident._outage(self, noticed, limit, since)
 
 
 def lose_master(world: World, loss: str) -> MasterFailover:

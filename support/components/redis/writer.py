@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from support.components.comparison import Compared
 from support.components.incident import Incident
@@ -24,6 +24,19 @@ _KEYS_AT_ONCE = 500  # keys read with one command
 CONFIRMED = "data that the cache has confirmed"  # as the features call it
 
 
+class CacheWriters(Traffic):
+    """Writers whose verdicts wait for a replica, which a program that sends a plain SET does not."""
+
+    def noticed(self, attempt: Attempt) -> Attempt:
+        """See Traffic: a write that no replica has yet was accepted all the same."""
+        return replace(attempt, outcome="ok") if attempt.outcome == "uncopied" else attempt
+
+    @property
+    def all_titles(self) -> Mapping[str, str]:
+        """See Traffic."""
+        return {**super().all_titles, CACHE: "cache writes"}
+
+
 def write_copied(system: Installation) -> Traffic:
     """Somebody writes to the master that a Sentinel names, and has each write copied."""
     ledger, redis = new_ledger(system), system.cache
@@ -32,7 +45,7 @@ def write_copied(system: Installation) -> Traffic:
         raise Unknown("no watcher of the cache is ready to name the master")
     named = (sentinels, redis.sentinel.master, redis.password, ledger, redis.sentinels.password)
     probe = CacheProbe(CACHE, _RATE, *named)
-    return Traffic(
+    return CacheWriters(
         system.observer.start(ProbePlan([probe], LONGEST_S)),
         ledger,
         CACHE,

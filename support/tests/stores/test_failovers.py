@@ -9,7 +9,8 @@ import pytest
 
 from support.components.postgres.failover import Failover
 from support.components.redis.failover import MasterFailover, demand_writes_again
-from support.components.traffic import CACHE, Traffic
+from support.components.redis.writer import CacheWriters
+from support.components.traffic import CACHE
 from support.components.workloads.cordons import refuse_cordoned
 from support.errors import ExitCode, Refusal
 from support.evidence.outages import Outage
@@ -26,7 +27,7 @@ def lost_master(refused: float, uncopied: float) -> Any:
     since = FAULT + refused
     found = attempts(CACHE, refused)
     run = ended([replace(one, outcome="uncopied") if since <= one.start < since + uncopied else one for one in found])
-    traffic = Traffic(run, "l", CACHE, run.journal, who="programs", written="writes")
+    traffic = CacheWriters(run, "l", CACHE, run.journal, who="programs", written="writes")
     incident = seen_by(happened(MasterFailover(NO_WORLD, traffic, views.POD, views.CACHE)))
     incident.world.incident, incident.world.find_incident = incident, lambda _: incident
     incident.world.things = Things()
