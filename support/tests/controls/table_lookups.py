@@ -38,7 +38,7 @@ _SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, sentinel=True)
 
 
 def _database(view: ClusterView) -> Leader:
-    store: Any = fake(view=lambda _: view, **_SERVERS)
+    store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
     asked = {name: partial(getattr(Postgres, name), store) for name in ("leadership", "unrest", "risks")}
     return Leader(fake(labelled=Postgres.labelled, **asked))
 
@@ -52,7 +52,7 @@ def _cache(view: CacheView) -> Leader:
 def _kept(*places: bool) -> Leader:
     """Servers of which some keep on disk what they have."""
     pods = [fake(name=f"redis-{number}", kept=kept) for number, kept in enumerate(places)]
-    store: Any = fake(ready_pods=lambda: pods, _is_kept=lambda pod: pod.kept)
+    store: Any = fake(ready_pods=lambda: pods, _risk=lambda pod: "" if pod.kept else "keeps nothing on disk")
     return Leader(fake(risks=partial(Redis.risks, store)))
 
 

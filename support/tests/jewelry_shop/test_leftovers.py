@@ -70,6 +70,9 @@ class Sql:
         self.asked: list[Any] = []
         self.number = number
 
+    def code(self, host: str, statement: str, within: float) -> str:
+        return ""  # nothing is published
+
     def value(self, host: str, statement: str, params: Any, within: float) -> int:
         self.asked.append((host, params))
         if self.number < 0:
