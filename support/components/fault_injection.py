@@ -18,6 +18,7 @@ from support.components.recovery import (
     sizes,
 )
 from support.components.redis.cluster import Redis, can_never_agree
+from support.components.workloads.cordons import refuse_cordoned
 from support.components.workloads.workloads import Pod, all_pods
 from support.errors import ExitCode, Refusal, Skipped
 from support.expect import expect
@@ -136,6 +137,7 @@ def injector(world: World) -> Injector:
         return world.things.get(Injector)
     except Unknown:
         system, runner = world.installation, world.suite.faults().runner
+        refuse_cordoned(system)
         _await_departures(world)
         runner.check(system.namespace)
         _demand_running(world)
