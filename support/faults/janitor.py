@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
 from pathlib import Path
 from typing import Any
 
 from support.cluster.client import Cluster
-from support.observers.install import NAMESPACE, Workload
+from support.cluster.errors import ApiError
+from support.observers.install import NAMESPACE, NotInstalled, Workload
 from support.profiles.observer import Source
 
 _HERE = Path(__file__).parent
 _NAME = "holdfast-janitor"
+_BLIND = "could not look: "  # as the agent logs it
 _PACKAGES = ("websocket-client",)  # runs commands in containers
 WORKLOAD = Workload(
     "deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent.py", "janitor-agent", _PACKAGES
@@ -23,10 +26,28 @@ def ensure(cluster: Cluster, source: Source, system_namespace: str, within: floa
     `machines`: the platform can make machines fail, so it may also look whether they are back.
     Raises NotInstalled when it does not become ready, ApiError when the cluster refuses.
     """
-    WORKLOAD.ensure(cluster, source, within)
+    try:
+        WORKLOAD.ensure(cluster, source, within)
+    except NotInstalled as error:
+        if blind := _why_blind(cluster):
+            raise NotInstalled(
+                f"The suite's janitor cannot read from the API server, so it could mend nothing ({blind}). "
+                f"Let the pods of the namespace {NAMESPACE} reach the API server: look at its NetworkPolicies and RBAC."
+            ) from error
+        raise
     for body in [*_role(system_namespace), *(_looking_at_machines() if machines else [])]:
         if not _there(cluster, body):
             cluster.apply(body)
+
+
+def _why_blind(cluster: Cluster) -> str:
+    """The janitor's last line, if it tells of a look that has failed."""
+    with contextlib.suppress(ApiError):
+        for pod in cluster.list("pods", NAMESPACE, "holdfast.dev/role=janitor"):
+            last = cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
+            if last.startswith(_BLIND):
+                return last.removeprefix(_BLIND)
+    return ""
 
 
 def _there(cluster: Cluster, body: dict[str, Any]) -> bool:

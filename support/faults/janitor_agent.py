@@ -5,6 +5,8 @@ It also ends what a dead run still asks of the system: its probes and the load o
 Every few seconds it reads the intents in its namespace. One is mended when its time is over, or when its run no longer
 renews its Lease. A Lease is alive while it changes, seen from here, and an intent's age is told by the API server's own
 clock, so nobody's wrong clock can make the janitor too quick or too slow.
+
+Its readiness probe passes only while its last look has succeeded: no run breaks anything beside a blind janitor.
 """
 
 from __future__ import annotations
@@ -12,8 +14,10 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import socket
 import ssl
 import sys
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -21,6 +25,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
+from http.client import HTTPException
 from pathlib import Path
 from typing import Any, Protocol
 from urllib.parse import urlencode
@@ -36,8 +41,11 @@ PLATFORM_S = 60.0  # seconds past their time for which the record of a run is ke
 # at which nobody may look
 CALL_S = 5.0  # longest wait for the API server
 OBSERVER_PORT = 8088
+READY_PORT = 8089  # of the readiness probe in the manifest
+FRESH_S = 60.0  # seconds for which a good look counts; one that mends may wait for several commands
 COMMAND_S = 10.0  # longest wait for a command
 CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+TROUBLE = (OSError, HTTPException, ValueError, KeyError)  # HTTPError and URLError are OSErrors
 
 
 class Api(Protocol):
@@ -83,7 +91,10 @@ class Janitor:
             quiet = silent.get(f"run-{run}", float("inf"))
             if quiet >= SILENT_S or left <= 0:
                 why = "its run is gone" if self._dead(run, silent) else "its time is over"
-                self._mend(intent, why, left, quiet >= SILENT_S + NOTICED_S or left <= -NOTICED_S)
+                try:
+                    self._mend(intent, why, left, quiet >= SILENT_S + NOTICED_S or left <= -NOTICED_S)
+                except TROUBLE as error:  # the other intents must not wait for this one
+                    self.say(f"{intent['metadata']['name']}: not mended, will be tried again: {error!r}")
         runs = {intent["metadata"].get("labels", {}).get("holdfast.dev/run", "") for intent in intents}
         # After the mending, which must not wait for an observer that does not answer.
         untold = self._still(
@@ -201,6 +212,8 @@ class HttpApi:
         self._server, self._credentials = server, credentials
         authority = credentials / "ca.crt"
         self._tls = ssl.create_default_context(cafile=str(authority)) if server.startswith("https") else None
+        if self._tls:  # the default of Python 3.13; kubectl accepts authorities that fail it, such as older ones of EKS
+            self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
 
     def list(self, path: str, labels: str) -> tuple[list[Json], datetime]:
         """See Api."""
@@ -299,15 +312,48 @@ def _seconds_left(intent: Json, server_time: datetime) -> float:
     return float(intent.get("data", {}).get("seconds", 0)) - age
 
 
-def main() -> None:
-    """Looks for ever; an API server that does not answer is asked again at the next look."""
-    server = f"https://{os.environ['KUBERNETES_SERVICE_HOST']}:{os.environ['KUBERNETES_SERVICE_PORT']}"
-    janitor = Janitor(HttpApi(server, CREDENTIALS), (CREDENTIALS / "namespace").read_text().strip())
-    while True:
+class Readiness:
+    """Whether the last look was good and is recent, for the kubelet's HTTP probe."""
+
+    def __init__(self, now: Callable[[], float] = time.monotonic) -> None:
+        self._now, self._until = now, float("-inf")
+
+    def look(self, janitor: Janitor) -> None:
+        """One look; why it has failed goes to the log."""
         try:
             janitor.look()
-        except (OSError, ValueError, KeyError) as error:  # HTTPError and URLError are OSErrors
+        except TROUBLE as error:
+            self._until = float("-inf")
             sys.stderr.write(f"could not look: {type(error).__name__}: {error}\n")
+        else:
+            self._until = self._now() + FRESH_S
+
+    def serve(self, listening: socket.socket) -> None:
+        """Answers every request with 200 or 503, until the socket is closed."""
+        while listening.fileno() >= 0:
+            with contextlib.suppress(OSError), listening.accept()[0] as line:
+                line.settimeout(1.0)  # seconds: the kubelet sends its request at once
+                line.recv(4096)  # bytes: all of it
+                status = "200 OK" if self._now() < self._until else "503 Service Unavailable"
+                line.sendall(f"HTTP/1.1 {status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".encode())
+
+
+def api_server(environment: Mapping[str, str]) -> str:
+    """The URL of the API server as the kubelet tells it to a pod."""
+    host = environment["KUBERNETES_SERVICE_HOST"]
+    return f"https://{f'[{host}]' if ':' in host else host}:{environment['KUBERNETES_SERVICE_PORT']}"
+
+
+def main() -> None:
+    """Looks for ever; an API server that does not answer is asked again at the next look."""
+    janitor = Janitor(HttpApi(api_server(os.environ), CREDENTIALS), (CREDENTIALS / "namespace").read_text().strip())
+    readiness, address = Readiness(), os.environ["POD_IP"]
+    listening = socket.create_server(
+        (address, READY_PORT), family=socket.AF_INET6 if ":" in address else socket.AF_INET
+    )
+    threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
+    while True:
+        readiness.look(janitor)
         time.sleep(LOOK_EVERY_S)
 
 

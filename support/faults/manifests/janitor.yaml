@@ -59,6 +59,9 @@ spec:
           env:
             - {name: PYTHONPATH, value: /opt/agent/packages.zip}
             - {name: PYTHONDONTWRITEBYTECODE, value: "1"}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+          # Passes only while its last look at the API server has succeeded.
+          readinessProbe: {httpGet: {path: /, port: 8089}, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3}
           resources: {requests: {cpu: 20m, memory: 48Mi}, limits: {memory: 128Mi}}
           securityContext:
             readOnlyRootFilesystem: true

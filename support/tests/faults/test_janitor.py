@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import socket
 import threading
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime, timedelta
@@ -339,4 +340,6 @@ def test_an_observer_is_spoken_to_through_the_api_server(server: str, tmp_path: 
     api = HttpApi(server, tmp_path)
     assert api.post("/api/v1/namespaces/holdfast/pods/observer-1:8088/proxy/stop", {"of": "a"}) == ""
     assert "404" in api.post("/none", {})
-    assert "refused" in HttpApi("http://127.0.0.1:9", tmp_path).post("/none", {})
+    with socket.socket() as deaf:
+        deaf.bind(("127.0.0.1", 0))
+        assert "refused" in HttpApi(f"http://127.0.0.1:{deaf.getsockname()[1]}", tmp_path).post("/none", {})

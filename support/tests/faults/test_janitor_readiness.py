@@ -1,0 +1,136 @@
+"""The janitor is ready only while it can look, and it can wherever kubectl can."""
+
+from __future__ import annotations
+
+import socket
+import ssl
+import threading
+from collections.abc import Iterator
+from http.client import HTTPConnection
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from support.faults import janitor
+from support.faults.janitor_agent import FRESH_S, READY_PORT, HttpApi, Janitor, Readiness, api_server
+from support.observers.install import NotInstalled, Workload
+from support.tests.controls.control import fake
+from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.small_api import SUCCESS, _Handler
+from support.tests.faults.test_janitor import BACK, RESUME, World
+
+AUTHORITY = issue("kubernetes")
+TLS = issue("kube-apiserver", AUTHORITY, ["127.0.0.1", "::1"]).context()
+
+
+class Api(_Handler):
+    """Has no objects, and runs every command."""
+
+    def setup(self) -> None:
+        super().setup()
+        self.server.api = fake(seen=[], accepts={"Bearer good"}, ahead=0.0, command=[SUCCESS])  # type: ignore[attr-defined]
+
+
+def has_ipv6() -> bool:
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        return False
+    return True
+
+
+@pytest.fixture
+def account(tmp_path: Path) -> Path:
+    (tmp_path / "token").write_text("good")
+    (tmp_path / "ca.crt").write_text(AUTHORITY.pem)
+    return tmp_path
+
+
+@pytest.fixture
+def listening() -> Iterator[socket.socket]:
+    with socket.create_server(("127.0.0.1", 0)) as made:
+        made.settimeout(0.1)
+        yield made
+
+
+def probed(listening: socket.socket) -> int:
+    line = HTTPConnection(*listening.getsockname(), timeout=10)
+    line.request("GET", "/")
+    with line.getresponse() as answer:
+        return answer.status
+
+
+def test_it_is_ready_only_after_a_good_and_recent_look(account: Path, listening: socket.socket) -> None:
+    clock = [0.0]
+    readiness = Readiness(lambda: clock[0])
+    threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
+    with served(Api, TLS) as port:
+        mender = Janitor(HttpApi(f"https://127.0.0.1:{port}", account), "holdfast")
+        assert probed(listening) == 503
+        readiness.look(mender)
+        assert probed(listening) == 200
+        clock[0] += FRESH_S
+        assert probed(listening) == 503, "a look that hangs"
+        readiness.look(mender)
+        assert probed(listening) == 200
+        (account / "token").write_text("withdrawn")
+        readiness.look(mender)
+        assert probed(listening) == 503
+
+
+def test_the_kubelet_asks_it() -> None:
+    *_, deployment = yaml.safe_load_all(janitor.WORKLOAD.manifest.read_text())
+    (container,) = deployment["spec"]["template"]["spec"]["containers"]
+    assert container["readinessProbe"]["httpGet"]["port"] == READY_PORT
+    assert "POD_IP" in [one["name"] for one in container["env"]]
+
+
+@pytest.mark.parametrize(
+    "host", ["127.0.0.1", pytest.param("::1", marks=pytest.mark.skipif(not has_ipv6(), reason="IPv6"))]
+)
+def test_it_looks_and_mends_under_the_defaults_of_python_3_13(
+    account: Path, host: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    usual = ssl.create_default_context
+
+    def strict(**given: Any) -> ssl.SSLContext:
+        context = usual(**given)
+        context.verify_flags |= ssl.VERIFY_X509_STRICT
+        return context
+
+    monkeypatch.setattr(ssl, "create_default_context", strict)
+    monkeypatch.setenv("no_proxy", "*")
+    with served(Api, TLS, host) as port:
+        api = HttpApi(api_server({"KUBERNETES_SERVICE_HOST": host, "KUBERNETES_SERVICE_PORT": str(port)}), account)
+        assert api.list("/api/v1/pods", "")[0] == []
+        assert api.command("shop", "db-0", "postgres", ["true"]) == ""
+
+
+def test_an_api_server_of_another_authority_is_still_refused(account: Path) -> None:
+    stranger = issue("kube-apiserver", issue("other"), ["127.0.0.1"]).context()
+    with served(Api, stranger) as port, pytest.raises(OSError, match="CERTIFICATE_VERIFY_FAILED"):
+        HttpApi(f"https://127.0.0.1:{port}", account).list("/api/v1/pods", "")
+
+
+def test_a_remedy_that_raises_keeps_no_other_from_being_applied(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = World()
+    monkeypatch.setattr(world.api, "command", lambda *_: int("no port"))
+    world.api.add(RESUME, seconds=1)
+    world.api.add(BACK, seconds=1)
+    world.let_pass(2)
+    assert len(world.api.patches) == 1
+    assert list(world.api.intents) == ["intent-a-0"]
+    assert "not mended, will be tried again" in world.log[0]
+
+
+def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:
+    def never_ready(*_: object) -> None:
+        raise NotInstalled("0 of 1 ready")
+
+    monkeypatch.setattr(Workload, "ensure", never_ready)
+    pods = [{"metadata": {"name": "janitor-1"}}]
+    cluster = fake(list=lambda *_: pods, logs=lambda *_, **__: "could not look: URLError: timed out\n")
+    with pytest.raises(NotInstalled, match=r"could mend nothing \(URLError: timed out\)\. Let the pods"):
+        janitor.ensure(cluster, fake(), "shop", 1.0)
