@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 
 class ApiError(Exception):
     """The API server refused a call, or something between it and the target did."""
 
-    def __init__(self, status: int, reason: str, message: str) -> None:
+    def __init__(self, status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> None:
         super().__init__(f"{reason} ({status}): {message}" if status else f"{reason}: {message}")
         self.status = status
         self.reason = reason
         self.message = message
+        self.causes = causes or {}  # `details.causes` of the Status: reason -> message
 
 
 class NotFound(ApiError):
@@ -36,6 +39,6 @@ class WatchExpired(ApiError):
 _BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Conflict, 410: WatchExpired}
 
 
-def error_for(status: int, reason: str, message: str) -> ApiError:
+def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> ApiError:
     """The exception for an HTTP status: the narrow class where there is one, else plain ApiError."""
-    return _BY_STATUS.get(status, ApiError)(status, reason, message)
+    return _BY_STATUS.get(status, ApiError)(status, reason, message, causes)

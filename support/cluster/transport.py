@@ -218,4 +218,7 @@ def _refused(status: int, data: bytes) -> ApiError:
         told: Json = json.loads(data)
     except ValueError:
         return error_for(status, "no Kubernetes answer", data[:200].decode(errors="replace").strip())
-    return error_for(status, str(told.get("reason") or "refused"), str(told.get("message") or told))
+    details = told.get("details")
+    listed = (details.get("causes") or []) if isinstance(details, dict) else []
+    causes = {str(one.get("reason")): str(one.get("message", "")) for one in listed}
+    return error_for(status, str(told.get("reason") or "refused"), str(told.get("message") or told), causes)

@@ -67,14 +67,18 @@ class PodDeleted(LeavesNothing):
         return f"pod {self.pod} with uid {self._uid} is gone"
 
 
-_NOT_NOW = 429  # the API server's "too many": the disruption budget does not allow it now
+_NOT_NOW = 429  # from a disruption budget, but also from API Priority and Fairness or a proxy
+_BUDGET = "DisruptionBudget"  # the cause that tells them apart
+_UNDECIDED = "still being processed"  # with that cause, while the budget's status is behind its spec
+_THROTTLED_S = 15.0  # seconds for which an eviction is repeated; the API server asks for pauses of up to 10
 
 
 @dataclass(slots=True)
 class PodsEvicted(LeavesNothing):
     """Asks for several pods, one straight after the other, before any of them can be replaced.
 
-    A refusal is no failure of the fault: `refused` tells it afterwards, by pod.
+    A budget's refusal is no failure of the fault: `refused` tells it afterwards, by pod. Any other 429 is repeated, and
+    `delayed` has the pods for which that was needed.
     """
 
     namespace: str
@@ -83,6 +87,7 @@ class PodsEvicted(LeavesNothing):
     seconds: float = field(default=0.0, init=False)
     why: str = field(default="the controllers of the pods make others", init=False)
     refused: dict[str, str] = field(default_factory=dict, init=False)
+    delayed: set[str] = field(default_factory=set, init=False)
     _uids: dict[str, str] = field(default_factory=dict, init=False)
 
     @property
@@ -106,14 +111,30 @@ class PodsEvicted(LeavesNothing):
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
 
     def inject(self, cluster: Cluster) -> None:
-        """Asks for them in their order."""
+        """Asks for them in their order. Raises FaultFailed when the API server goes on throttling."""
         for name in self.pods:
-            try:
-                cluster.evict(name, self.namespace)
-            except ApiError as error:
-                if error.status != _NOT_NOW:
-                    raise
-                self.refused[name] = error.message
+            if self._ask(cluster, name):
+                self._repeat(cluster, name)
+
+    def _ask(self, cluster: Cluster, name: str) -> str:
+        """The words of a 429 that decides nothing; empty when the pod was granted, or refused by its budget."""
+        try:
+            cluster.evict(name, self.namespace)
+        except ApiError as error:
+            if error.status != _NOT_NOW:
+                raise
+            if _BUDGET not in error.causes or _UNDECIDED in error.causes[_BUDGET]:
+                return error.causes.get(_BUDGET) or str(error)
+            self.refused[name] = error.message
+        return ""
+
+    def _repeat(self, cluster: Cluster, name: str) -> None:
+        self.delayed.add(name)
+        reason = (
+            f"The eviction of {name} is answered with 429, but not refused by a disruption budget. "
+            "Run it again when the API server is less busy, or give this account a FlowSchema of higher priority"
+        )
+        seen(lambda _: self._ask(cluster, name), equal_to(""), _THROTTLED_S, reason)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """No pod that was granted exists any more, and those that were refused are still there."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from support.cluster import Json
+from support.cluster.selectors import selects
 from support.components.fault_injection import injector, warm_up
 from support.components.incident import let_happen
 from support.components.installation import Installation
@@ -160,6 +160,18 @@ class AskedFor:
     first_refused: str  # why, empty: granted
     second_refused: str
     budgets: int  # disruption budgets that cover the part
+    second_delayed: bool = False  # whether the API server throttled the second request before it decided
+
+    def doubt(self) -> str:
+        """Why the answers say nothing about a disruption budget; empty when they do."""
+        if (refused := self.first_refused or self.second_refused) and not self.budgets:
+            return f"an eviction of the {self.part} was refused although no disruption budget covers it: {refused}"
+        if self.second_delayed and self.budgets and not (self.first_refused or self.second_refused):
+            return (
+                f"the API server throttled the eviction of {self.second}, and {self.first} may have been replaced "
+                "before it was granted: run it again when the API server is less busy"
+            )
+        return ""
 
     def wrong(self) -> list[str]:
         """What was not as promised."""
@@ -211,7 +223,9 @@ def _ask(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
     fault = PodsEvicted(system.namespace, [first.name, second.name])
     injector(world).once(fault, [first, second], [world.traffic.run], alongside=alongside)
     refused, budgets = [fault.refused.get(pod.name, "") for pod in pods[:2]], _budgets(system, first)
-    return AskedFor(workload.name, first.name, second.name, refused[0], refused[1], budgets)
+    return AskedFor(
+        workload.name, first.name, second.name, refused[0], refused[1], budgets, second.name in fault.delayed
+    )
 
 
 def _candidates(workload: Workload) -> list[Pod]:
@@ -226,13 +240,9 @@ def _candidates(workload: Workload) -> list[Pod]:
 
 
 def _budgets(system: Installation, pod: Pod) -> int:
-    bodies = system.cluster.list("poddisruptionbudgets", system.namespace)
-    return sum(_covers(body, pod) for body in bodies)
-
-
-def _covers(body: Json, pod: Pod) -> bool:
-    wanted = body["spec"].get("selector", {}).get("matchLabels", {})
-    return all(pod.labels.get(name) == value for name, value in wanted.items())
+    """An empty selector covers every pod, a missing one none."""
+    selectors = [body["spec"].get("selector") for body in system.cluster.list("poddisruptionbudgets", system.namespace)]
+    return sum(one is not None and selects(one, pod.labels) for one in selectors)
 
 
 def _await_whole(world: World, part: str) -> None:
@@ -244,9 +254,14 @@ def _await_whole(world: World, part: str) -> None:
 
 
 def one_at_a_time() -> ComplaintMatcher[Maintenance]:
-    """Matches when every part gave its first instance and refused its second. Raises Unknown when one was not asked."""
+    """Matches when every part gave its first instance and its budget refused the second.
+
+    Raises Unknown when one was not asked, or when throttling has decided instead of a budget.
+    """
 
     def complaints(seen: Maintenance) -> list[str]:
+        if doubts := [one.doubt() for one in seen.asked if one.doubt()]:
+            raise Unknown("; ".join(doubts))
         found = [text for one in seen.asked for text in one.wrong()]
         if not seen.parts:
             raise Unknown("nothing has two instances, so maintenance could not ask for the second one")

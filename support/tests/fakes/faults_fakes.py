@@ -107,7 +107,7 @@ class FakeCluster:
     def evict(self, pod: str, namespace: str) -> None:
         self.mutations.append(f"evict {pod}")
         if pod in self.kept:
-            raise ApiError(self.kept[pod], "TooManyRequests", "the budget needs it")
+            raise ApiError(self.kept[pod], "TooManyRequests", "the budget needs it", {"DisruptionBudget": "needs 2"})
         self.objects.pop(("pods", namespace, pod), None)
 
     def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:

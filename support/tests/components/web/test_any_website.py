@@ -250,6 +250,7 @@ def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world
 
 def test_maintenance_asks_for_two_instances_of_whatever_serves_the_website(world: World, home: Home) -> None:
     home.kept = {"front-1": 429, "notes-1": 429}
+    home.put("poddisruptionbudgets", {"metadata": {"name": "all"}, "spec": {"selector": {}}}, SPACE)
     watch(world)
     seen = replacement.ask_for_two_of_each(world)
     assert seen.parts == ["front", "server"]

@@ -1,0 +1,94 @@
+"""Only a disruption budget's own refusal counts; the answers are those of an API server, through the real client."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from http.server import BaseHTTPRequestHandler
+from typing import Any
+
+import pytest
+
+from support.cluster.client import Cluster
+from support.cluster.kubeconfig import Access
+from support.cluster.sign_in import SignIn
+from support.cluster.transport import ApiTransport
+from support.components.workloads.replacement import AskedFor, Maintenance, one_at_a_time
+from support.faults import pods
+from support.faults.proof import FaultFailed
+from support.tests.fakes.certificates import served
+from support.waiting import Unknown
+
+Json = dict[str, Any]
+GRANTED: Json = {"kind": "Status", "code": 201}
+THROTTLED: Json = {"kind": "Status", "code": 429, "message": "Too many requests, please try again later."}
+VIOLATES = "Cannot evict pod as it would violate the pod's disruption budget."
+
+
+def of_budget(message: str) -> Json:
+    return THROTTLED | {
+        "message": VIOLATES,
+        "details": {"causes": [{"reason": "DisruptionBudget", "message": message}]},
+    }
+
+
+REFUSED = of_budget("The disruption budget site needs 1 healthy pods and has 1 currently")
+UNDECIDED = of_budget("The disruption budget site is still being processed by the server.")
+
+
+def evicted(*answers: Json) -> pods.PodsEvicted:
+    """Two pods are asked for; the last answer is given again and again."""
+    left = list(answers)
+
+    class Api(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            self.rfile.read(int(self.headers["Content-Length"]))
+            answer = left.pop(0) if len(left) > 1 else left[0]
+            self.send_response(answer["code"])
+            self.end_headers()
+            self.wfile.write(json.dumps(answer).encode())
+
+    fault = pods.PodsEvicted("shop", ["a", "b"])
+    with served(Api, None) as port:
+        access = Access("test", {"server": f"http://127.0.0.1:{port}"}, {"token": "good"})
+        fault.inject(Cluster(ApiTransport(access, SignIn(access)), "test", ""))
+    return fault
+
+
+@pytest.mark.parametrize(
+    ("answers", "refused", "delayed"),
+    [
+        ([GRANTED, REFUSED], {"b": VIOLATES}, set()),
+        ([GRANTED, THROTTLED, REFUSED], {"b": VIOLATES}, {"b"}),
+        ([GRANTED, THROTTLED, GRANTED], {}, {"b"}),
+        ([THROTTLED, GRANTED, REFUSED], {"b": VIOLATES}, {"a"}),
+        ([UNDECIDED, GRANTED], {}, {"a"}),
+    ],
+)
+def test_a_429_that_decides_nothing_is_repeated(answers: list[Json], refused: Json, delayed: set[str]) -> None:
+    fault = evicted(*answers)
+    assert (fault.refused, fault.delayed) == (refused, delayed)
+
+
+def test_throttling_that_lasts_is_no_refusal(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(pods, "_THROTTLED_S", 0.1)
+    with pytest.raises(FaultFailed, match="429, but not refused by a disruption budget"):
+        evicted(GRANTED, THROTTLED)
+
+
+def kept(asked: AskedFor) -> bool:
+    return one_at_a_time().matches(Maintenance([asked], ["site"]))
+
+
+def test_a_refusal_without_a_budget_is_never_green() -> None:
+    asked = AskedFor("site", "a", "b", "", VIOLATES, 1)
+    assert kept(asked)
+    with pytest.raises(Unknown, match="no disruption budget covers it"):
+        kept(replace(asked, budgets=0))
+
+
+def test_a_second_eviction_that_was_granted_late_is_red_only_without_a_budget() -> None:
+    asked = AskedFor("site", "a", "b", "", "", 0, second_delayed=True)
+    assert not kept(asked)
+    with pytest.raises(Unknown, match="a may have been replaced"):
+        kept(replace(asked, budgets=1))
