@@ -49,7 +49,8 @@ def somebody_writes_beside_leader(context: BehaveContext) -> None:
 def no_customer_was_turned_away(context: BehaveContext) -> None:
     """Every request since the first failure or change was answered as it should be."""
     seen = served.served(context.world)
-    expect(seen, served.turned_away_at_most(0), f"{seen.failed} of {seen.requests} customers were turned away")
+    reason = f"{seen.everybody.failed} of {seen.everybody.requests} customers were turned away"
+    expect(seen, served.turned_away_at_most(0), reason)
 
 
 @then("at most {share:Percent} of customers were turned away")

@@ -16,6 +16,7 @@ from support.cluster.workloads import failed_checks
 from support.components.installation import Installation
 from support.components.postgres.cluster import Postgres, agrees_on_one_leader
 from support.components.services import unheard
+from support.components.web.ingress import unserved_ingresses
 from support.components.workloads.workloads import Pod, all_pods, are_complete
 from support.evidence.redaction import redact
 from support.faults import intents
@@ -138,11 +139,11 @@ def _addresses(system: Installation) -> Look:
 
 
 def _entrance(system: Installation) -> Look:
-    """Whether each Ingress that has a website's name leads to a Service, and to one of its ports."""
+    """Whether each Ingress that has a website's name has a controller, and leads to a port of a Service."""
     hosts = {site.host.partition(":")[0] for site in system.profile.web.values()}
     ingresses = system.cluster.list("ingresses", system.namespace) if hosts else []
     services = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
-    seen, causes = [], []
+    seen, causes = [], [text for site in system.profile.web.values() for text in unserved_ingresses(system, site)]
     for ingress in ingresses:
         rules = [rule for rule in ingress["spec"].get("rules", []) if "host" not in rule or rule["host"] in hosts]
         backends = [path["backend"] for rule in rules for path in rule.get("http", {}).get("paths", [])]

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from math import inf
 
 from support.components.autoscaler.latency import read_latency
 from support.components.autoscaler.load_peak import LoadPeakStory
 from support.components.incident import Incident
 from support.components.redis.failover import MasterFailover
-from support.components.traffic import INSTANCES, Traffic
+from support.components.traffic import DENSE, INSTANCES, Traffic
 from support.components.web.causes import why_turned_away
+from support.components.workloads import in_effect, rollout
 from support.components.workloads.replacement import Deletion, Taken, await_full_number
 from support.components.workloads.workloads import Pod
 from support.matchers import ComplaintMatcher, without_complaints
@@ -44,6 +46,14 @@ class Served:
     pause: float = 0.0  # longest time in which nobody asked, in seconds
     waited: Sequence[float] = ()  # seconds, of each who was served, the shortest first; empty: only `p95` is known
     groups: Mapping[str, Served] = field(default_factory=dict)  # the same of each group that is judged alone
+    effect: in_effect.InEffect | None = None  # the requests while instances came and went
+    # With those who came only then. A share is taken without them: they would make that time weigh more.
+    with_dense: Served | None = None
+
+    @property
+    def everybody(self) -> Served:
+        """The figures of all customers, whenever they came."""
+        return self.with_dense or self
 
     def within(self, percent: float) -> float:
         """Seconds in which so many of those who were served had their answer. Raises Unknown when nobody knows it."""
@@ -100,12 +110,20 @@ def _since_taken(world: World, taken: Taken) -> Served:
     traffic, deletion = world.traffic, world.things.find(Deletion)
     if deletion:
         await_full_number(world, deletion.part)
+    over = in_effect.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
     _await_requests(world, taken)
+    rollback = in_effect.roll_back(world)
     journal = traffic.stop()
-    attempts = _of_groups(traffic, journal) or journal.attempts()
-    pause = _longest_pause(traffic)
-    causes = why_turned_away(world, {one.error for one in attempts if one.start >= taken.since and not one.ok})
-    return _served(traffic, attempts, taken.since, taken.needed, causes, pause)
+    steady, dense = _of_groups(traffic, journal) or journal.attempts(), traffic.attempts(DENSE)
+    attempts, pause = [*steady, *dense], _longest_pause(traffic)
+    told = {f"status {one.status}: {one.error}" for one in attempts if one.start >= taken.since and not one.ok}
+    causes = [*why_turned_away(world, told), *in_effect.of_rollback(attempts, rollback)]
+    seen = _served(traffic, steady, taken.since, taken.needed, causes, pause)
+    if not taken.by_fault:
+        return seen
+    effect = in_effect.count(traffic, attempts, taken.since, min(over, rollback))
+    everybody = _served(traffic, attempts, taken.since, taken.needed, causes, pause) if dense else None
+    return replace(seen, effect=effect, with_dense=everybody)
 
 
 def _of_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
@@ -166,12 +184,24 @@ def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
 
     def complaints(seen: Served) -> list[str]:
         _demand_enough(seen)
-        found = list(seen.hidden)
-        if seen.failed * 100 > percent * seen.requests:
-            found = [f"{seen.failed} of {seen.requests} requests failed: {'; '.join(seen.told)}", *found]
-        return [*seen.causes, *found] if found else []
+        found, counted = list(seen.hidden), seen if percent else seen.everybody
+        if counted.failed * 100 > percent * counted.requests:
+            found = [f"{counted.failed} of {counted.requests} requests failed: {'; '.join(counted.told)}", *found]
+        return [*counted.causes, *found] if found else []
 
-    return without_complaints(f"at most {percent:g} % of the requests failed", _of_each_group(complaints))
+    return _proved(f"at most {percent:g} % of the requests failed", _of_each_group(complaints))
+
+
+def _proved(promise: str, judge: Callable[[Served], list[str]]) -> ComplaintMatcher[Served]:
+    """A failure counts however few requests met the fault; the absence of one does not."""
+
+    def complaints(seen: Served) -> list[str]:
+        found = judge(seen)
+        if seen.effect and not found:
+            seen.effect.demand_enough()
+        return found
+
+    return without_complaints(promise, complaints)
 
 
 def _of_each_group(judge: Callable[[Served], list[str]], whose: str = SERVED) -> Callable[[Served], list[str]]:
@@ -199,7 +229,7 @@ def were_served_within(share: float, seconds: float, whose: str = SERVED) -> Com
         slow = [f"{late} of {len(seen.waited)} requests took longer than {seconds * 1000:g} ms"] if late else []
         return [] if took <= seconds else [*seen.causes, *slow, f"{share:g} % of the requests took up to {took:.2f} s"]
 
-    return without_complaints(f"{share:g} % within {seconds:g} s", _of_each_group(complaints, whose))
+    return _proved(f"{share:g} % within {seconds:g} s", _of_each_group(complaints, whose))
 
 
 def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
@@ -213,7 +243,7 @@ def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
             raise Unknown(f"nobody was answered for {seen.gap:.2f} s, nobody asked for {seen.pause:.2f} s")
         return [f"nobody was answered for {seen.gap:.2f} s"]
 
-    return without_complaints(f"somebody served at least every {seconds:g} s", complaints)
+    return _proved(f"somebody served at least every {seconds:g} s", complaints)
 
 
 def _demand_enough(seen: Served) -> None:

@@ -24,6 +24,7 @@ from support.world import World
 
 # Probes of the suite's own, and those of customers at each instance in turn.
 DIRECT, MINORITY, CACHE, INSTANCES = "direct", "minority", "copied", "instances"
+DENSE = "dense"  # further customers, who come only while a fault is in effect
 THROUGH = "through"  # before the name of each entrance: those who look through it
 
 # Of the suite's own probes, for pictures; a system says what its customers do.
@@ -54,6 +55,7 @@ class Traffic:
     needed_writes: int = NEEDED  # the same of what they write, where only some of them do
     needed_in_failure: int = 150  # the same of requests from a fault on: 15 seconds at the slowest pace
     needed_in_release: int = IN_RELEASE  # the same of requests while instances are replaced
+    needed_in_effect: int = 30  # of those, while the fault is in effect: three seconds at the slowest pace
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
     abandoned: bool = False  # whether the observer was lost before it could be read to the end
@@ -90,6 +92,15 @@ class Traffic:
     def look_through(self, entrances: Mapping[str, str]) -> None:
         """Others look through each of these entrances, name -> address. Raises Unknown when they cannot."""
         raise Unknown(f"these customers cannot choose between entrances: {', '.join(entrances)}")
+
+    def thicken(self, within: float) -> None:
+        """More customers come from now on, as the probe DENSE, where the system has such; returns when they do."""
+
+    def thin_out(self) -> None:
+        """Those of `thicken` go again."""
+        for other in self.others:
+            if DENSE in other.journal.rates and not other.journal.ended:
+                other.stop(_STOP_S)
 
     @property
     def writers(self) -> Sequence[str]:

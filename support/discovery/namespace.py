@@ -21,7 +21,7 @@ _KINDS = (
     *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
     *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "clusters"),
 )
-_ENTRANCE = "entrance"
+_ENTRANCE, _CLASSES = "entrance", "ingressclasses"
 _OPERATED = "cnpg.io/cluster"  # the label of the pods of such a cluster
 
 
@@ -33,6 +33,8 @@ class Namespace:
     objects: Mapping[str, Sequence[Json]]  # by kind, as the cluster client calls it
     unread: Sequence[str] = ()  # which kinds could not be read, and why
     entrance: bool = False  # whether the cluster has an entrance that the suite finds by itself
+    controllers: Sequence[Json] = ()  # the pods in the namespace of that entrance
+    classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
 
     def all(self, kind: str) -> Sequence[Json]:
         """The objects of a kind; none when it could not be read."""
@@ -43,18 +45,19 @@ def read(cluster: Cluster, name: str) -> Namespace:
     """Everything that tells of databases, caches and websites there. Secrets are not read."""
     asked: dict[str, Callable[[], Sequence[Json]]] = {kind: partial(cluster.list, kind, name) for kind in _KINDS}
     asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
+    asked[_CLASSES] = partial(cluster.list, _CLASSES)
     answers = at_once(asked)
     found = {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}
-    entrance = any(map(is_entrance, found.pop(_ENTRANCE, ())))
+    controllers, classes = found.pop(_ENTRANCE, ()), found.pop(_CLASSES, None)
     operated = any(_OPERATED in (pod["metadata"].get("labels") or {}) for pod in found.get("pods", ()))
     unread = [
         f"{kind}: {error.reason}"
         for kind, error in answers.items()
         # A kind that the cluster does not know has no objects; but who may not look at one is not told so.
-        if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind != _ENTRANCE
+        if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
         if kind != "clusters" or operated
     ]
-    return Namespace(name, found, unread, entrance)
+    return Namespace(name, found, unread, any(map(is_entrance, controllers)), controllers, classes)
 
 
 def at_once(questions: Mapping[str, Callable[[], T]], within: float = WITHIN_S) -> Mapping[str, T | ApiError]:

@@ -9,6 +9,8 @@ from typing import Any
 from pydantic import ValidationError
 
 from support.cluster import Json
+from support.cluster.ingresses import without_controller
+from support.cluster.rollouts import gap_in_rollout
 from support.discovery.namespace import Namespace
 from support.discovery.workload import Endangered, Found, Workload
 from support.profiles.model import Autoscaler
@@ -26,6 +28,7 @@ class _Site:
     entry: Mapping[str, Any]
     behind: Sequence[tuple[Json, Json]]
     comment: str = ""
+    risks: Sequence[str] = ()
 
 
 def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
@@ -33,7 +36,10 @@ def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found
     sites: dict[str, _Site] = {}
     for site in list(_public(around)) or list(_inside(workloads)):  # several Ingresses may share one name
         known = sites.get(site.name)
-        sites[site.name] = replace(known, behind=[*known.behind, *site.behind]) if known else site
+        if known:
+            sites[site.name] = replace(known, behind=[*known.behind, *site.behind], risks=[*known.risks, *site.risks])
+        else:
+            sites[site.name] = site
     ports: dict[Workload, int] = {}
     for site in sites.values():
         serving = [
@@ -43,7 +49,8 @@ def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found
         if names := list(dict.fromkeys(one.name for one, _ in serving)):
             what = f"a website at {site.entry['url']}, served by {', '.join(names)}"
             comments = {"url": site.comment or _ANY_PAGE, "workloads": "add those behind it that answer its requests"}
-            yield Found("web", site.name, what, {**site.entry, "workloads": names}, comments=comments)
+            risks = list(dict.fromkeys(site.risks))
+            yield Found("web", site.name, what, {**site.entry, "workloads": names}, risks, comments=comments)
     for one in workloads if ports else ():
         yield _workload(one, ports.get(one))
 
@@ -55,6 +62,8 @@ def _public(around: Namespace) -> Iterator[_Site]:
         spec, status = ingress["spec"], ingress.get("status", {}).get("loadBalancer", {}).get("ingress") or [{}]
         secured = {host for one in spec.get("tls") or [] for host in one.get("hosts") or []}
         address = status[0].get("ip") or status[0].get("hostname") or ""
+        unserved = without_controller(ingress, around.classes, around.controllers)
+        risks = [f"{unserved} (WB-101)"] if unserved else []
         for rule in spec.get("rules") or []:
             host, paths = rule.get("host", ""), (rule.get("http") or {}).get("paths") or []
             asked = [path["backend"]["service"] for path in paths if "service" in path["backend"]]
@@ -64,12 +73,12 @@ def _public(around: Namespace) -> Iterator[_Site]:
                 continue
             entry = {"url": f"{'https' if host in secured else 'http'}://{host}"}
             if host and "*" not in host and (address or around.entrance):
-                yield _Site(host, {**entry, **({"address": address} if address else {})}, behind)
+                yield _Site(host, {**entry, **({"address": address} if address else {})}, behind, risks=risks)
             else:  # nobody tells where that name leads: the Service can be asked at least
                 comment = (
                     f"customers come through the Ingress {ingress['metadata']['name']}: put in its url and address"
                 )
-                yield _Site(f"{ingress['metadata']['name']} site", _inner(*behind[0]), behind, comment)
+                yield _Site(f"{ingress['metadata']['name']} site", _inner(*behind[0]), behind, comment, risks)
 
 
 def _inside(workloads: Sequence[Workload]) -> Iterator[_Site]:
@@ -144,8 +153,8 @@ def _workload(one: Workload, port: int | None) -> Found:
         ]
         if "tcpSocket" in container.get("readinessProbe", {}):
             risks.append("the readiness check only opens a connection: an instance that hangs passes it (WB-105)")
-        if one.body["spec"].get("strategy", {}).get("type") == "Recreate":
-            risks.append("a release stops every instance before it starts new ones (WB-104)")
+        if one.kind == "Deployment" and (gap := gap_in_rollout(one.body)):
+            risks.append(f"a release stops every instance before it starts new ones: {gap} (WB-104)")
     what = f"a program with {one.size} instance{'s' if one.size > 1 else ''}"
     return Found("workloads", one.name, what, entry, risks if port else [], comments=comments)
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
+from urllib.parse import urlsplit
 
 from pydantic import Field, field_validator, model_validator
 
@@ -47,6 +49,8 @@ class Web(Section):
     """the page that customers look at, such as /start"""
     contains: str = ""
     """words that this page has when it is the right one"""
+    authority: str = ""
+    """a private certificate authority that its customers trust: <Secret or ConfigMap>/<key>, such as site-tls/ca.crt"""
     write: Write | None = None
     """how customers have something confirmed; without it nothing of that is promised"""
     workloads: list[str] = []
@@ -56,6 +60,29 @@ class Web(Section):
     @classmethod
     def _as_a_browser_shows_it(cls, url: object) -> object:
         return url.removesuffix("/") if isinstance(url, str) else url
+
+    @field_validator("authority")
+    @classmethod
+    def _is_a_place(cls, place: str) -> str:
+        if place and not re.fullmatch(r"[a-z0-9][a-z0-9.-]*/[\w.-]+", place, re.ASCII):
+            raise ValueError("write <Secret or ConfigMap>/<key>, such as site-tls/ca.crt, not a file or a certificate")
+        return place
+
+    @model_validator(mode="after")
+    def _authority_is_used(self) -> Web:
+        if self.authority and not self.https_address:
+            raise ValueError("authority is named, but url does not begin with https://")
+        return self
+
+    @property
+    def https_address(self) -> bool:
+        """Whether customers come by HTTPS."""
+        return self.scheme == "https"
+
+    @property
+    def hostname(self) -> str:
+        """The name without its port, as certificates and Ingresses have it."""
+        return urlsplit(self.url).hostname or ""
 
     @property
     def scheme(self) -> str:

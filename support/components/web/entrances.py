@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -12,6 +12,8 @@ from support.components.installation import Installation
 from support.components.looked_up import Answers
 from support.components.services import unheard
 from support.components.web.any_system import AnySystem
+from support.components.web.ingress import unknown_at_entrance
+from support.components.web.shut_out import refuse_if_shut_out
 from support.components.web.visitors import open_page, wrong_with
 from support.components.workloads.workloads import all_pods
 from support.profiles.model import Web
@@ -45,7 +47,7 @@ class Visits(Answers):
 def visit(system: Installation) -> Visits:
     """Customers ask at each entrance so often that every instance is very likely among those that answer.
 
-    Raises Unknown where nobody knows them.
+    Raises Unknown where nobody knows them, or the observer is shut out.
     """
     if not isinstance(system, AnySystem):
         raise Unknown(f"nobody knows how to visit the website of {system.profile.title}")
@@ -53,6 +55,7 @@ def visit(system: Installation) -> Visits:
     behind = [len({one.ip for one in system.addresses.arrivals(service)}) for service in _services(system)]
     times = min(_MOST_VISITS, _VISITS_EACH * max([1, *behind]))
     pages = {name: _worst(way, site, times) for name, way in system.ways.items()}
+    refuse_if_shut_out(system, pages.values())
     return Visits(site, pages, lambda: _causes(system, pages.values()))
 
 
@@ -73,8 +76,8 @@ def _services(system: Installation) -> list[str]:
     return [name for name in dict.fromkeys([*named, asked]) if name in there]
 
 
-def _causes(system: Installation, pages: Iterable[Answer]) -> list[str]:
-    found = [*_nobody_listens(system), *_strangers(system)]
+def _causes(system: Installation, pages: Collection[Answer]) -> list[str]:
+    found = [*unknown_at_entrance(system, pages), *_nobody_listens(system), *_strangers(system)]
     return found or (_policies(system) if any(not page.status for page in pages) else [])
 
 

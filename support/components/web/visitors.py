@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
+from statistics import median
 from typing import TYPE_CHECKING
 from urllib.parse import urljoin, urlsplit
 
 from support.clients.answers import cause_of
 from support.clients.http import Answer, Way
-from support.components.traffic import LONGEST_S, THROUGH, Traffic, new_ledger
+from support.components.traffic import DENSE, LONGEST_S, THROUGH, Traffic, new_ledger
+from support.components.web.ingress import unknown_at_entrance
+from support.components.web.shut_out import refuse_if_shut_out
 from support.components.web.written import Written, try_out
 from support.observers.ledger import StoredRow
 from support.observers.plan import HttpProbe, ProbePlan, ProbeSpec
@@ -20,7 +24,10 @@ if TYPE_CHECKING:  # the system knows its customers
     from support.components.web.any_system import AnySystem
 
 LOOKS, WRITES = "looks", "writes"
-_TITLES = {LOOKS: "looks at pages", WRITES: "writes"}
+_TITLES = {LOOKS: "looks at pages", WRITES: "writes", DENSE: "further looks during the fault"}
+_DENSE_RATE = 150.0  # further looks per second at most: with the steady 50, no more than 5 ms pass unseen
+_DENSE_LOAD = 0.5  # of them under way on average, at most: a slow website must not be overloaded by its test
+_IN_EFFECT = 100  # requests while a fault is in effect without which nothing is said
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
 # Seconds that a request takes on a slow line. At the usual pace some 25 are on their way at any moment, so that every
 # instance has one when it is asked to end; quick requests meet that moment only by luck.
@@ -36,6 +43,18 @@ class Visitors(Traffic):
 
     system: AnySystem | None = None
     kept: Written | None = None
+    looking: HttpProbe | None = None  # None: they write
+
+    def thicken(self, within: float) -> None:
+        """See Traffic: as many more as the website's own speed allows."""
+        if self.system is None or self.looking is None:
+            return
+        took = median(one.seconds for one in self.run.attempts(self.leading) if one.ok) - self.looking.sending_s
+        rate = min(self.system.pace(_DENSE_RATE), _DENSE_LOAD / max(took, _DENSE_LOAD / _DENSE_RATE))
+        probe = replace(self.looking, name=DENSE, rate=rate, sending_s=0.0)
+        self.others.append(run := self.system.observer.start(ProbePlan([probe], LONGEST_S), self.run.node))
+        with contextlib.suppress(Unknown):  # what they get instead is for the verdict to tell
+            run.wait_confirmed(1, DENSE, within)
 
     def listed(self) -> Iterable[StoredRow] | None:
         """What was confirmed to them, as the website itself shows it."""
@@ -87,7 +106,9 @@ def _looking(system: AnySystem, name: str, base: str, rate: float) -> HttpProbe:
     site = system.profile.site
     page = open_page(system.website, site)
     if wrong := wrong_with(page, site):
-        raise Unknown(f"the website does not serve, and nothing was broken on purpose: {wrong}")
+        refuse_if_shut_out(system, [page])
+        told = "; ".join([*unknown_at_entrance(system, [page]), wrong])
+        raise Unknown(f"the website does not serve, and nothing was broken on purpose: {told}")
     return HttpProbe(name, rate, [base + page.path], {"Host": site.host, **_BROWSER}, expect_words=site.contains)
 
 
@@ -104,6 +125,7 @@ def _write(system: AnySystem, rate: float) -> Visitors:
     template = system.profile.site.write
     if template is None:
         raise Unknown("the profile does not say how customers have something confirmed (key `write` of the website)")
+    refuse_if_shut_out(system, [open_page(system.website, system.profile.site)])
     kept = try_out(system.website, template, new_ledger(system))
     visitors = _come(system, kept.probe(WRITES, rate), kept)
     if template.remove:
@@ -113,7 +135,8 @@ def _write(system: AnySystem, rate: float) -> Visitors:
 
 def _come(system: AnySystem, probe: ProbeSpec, kept: Written | None = None) -> Visitors:
     run, ledger = system.observer.start(ProbePlan([probe], LONGEST_S)), kept.ledger if kept else ""
-    return Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
+    made = Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
+    return replace(made, looking=probe, needed_in_effect=_IN_EFFECT) if isinstance(probe, HttpProbe) else made
 
 
 # What customers do, and how often in a second: an address still leads to an instance that has ended for some tenths of

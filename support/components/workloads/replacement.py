@@ -31,6 +31,7 @@ class Deletion:
     others: frozenset[str]  # identities of the instances of the part before
     at: float  # on the suite's clock
     latest_work: str  # the system's mark when the instance was seen to be gone
+    gently: bool = False  # whether it was given its grace period
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +47,7 @@ class Taken:
 
     since: float  # on the customers' clock
     needed: int = IN_RELEASE  # requests without which nothing is said
+    by_fault: bool = False  # False: customers are only watched
 
 
 def lose_instance(world: World, part: str, loss: str) -> Deletion:
@@ -64,7 +66,8 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
         raise Unknown(f"no instance of {part} is ready that could be taken away")
     lost = let_happen(world, workload.lost(pods[0], loss), [pods[0]], alongside=earlier is not None)
     injector(world).end(lost)
-    return Deletion(part, pods[0], frozenset(pod.uid for pod in pods), at, world.installation.latest_work())
+    others = frozenset(pod.uid for pod in pods)
+    return Deletion(part, pods[0], others, at, world.installation.latest_work(), loss == "deleted gently")
 
 
 def stop_all(world: World, part: str, seconds: float) -> None:
@@ -91,7 +94,8 @@ def begin_to_count(world: World) -> None:
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
-        world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release))
+        traffic.thicken(world.suite.limits.warm_up)
+        world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release, by_fault=True))
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from support.clients.answers import cause_of
 from support.cluster import Json
-from support.components.fault_injection import injector
+from support.cluster.rollouts import gap_in_rollout
+from support.components.fault_injection import Injector, injector
 from support.components.installation import Installation
 from support.components.workloads.hung_instance import in_service
 from support.components.workloads.replacement import begin_to_count
@@ -48,6 +49,7 @@ class Release:
     desired: int
     version: str  # that instances are to report; empty where nobody tells them, and for one that cannot work
     part: str = ""  # the workload; empty: the application
+    works: bool = True  # False: it never becomes complete, and is in effect until it is taken back
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +69,8 @@ class Rollout:
     @property
     def gap(self) -> list[str]:
         """The setting by which nobody serves for a while in every release, if it is set so."""
-        at_once = self.body["spec"].get("strategy", {}).get("type") == "Recreate"
-        return ["all old instances are ended before a new one starts (strategy Recreate)"] if at_once else []
+        setting = gap_in_rollout(self.body)
+        return [f"all old instances are ended before a new one starts ({setting})"] if setting else []
 
     def __str__(self) -> str:
         return f"{self.reason}; {', '.join(map(str, self.pods))}"
@@ -97,7 +99,8 @@ def release_defect(defect: str, world: World) -> Release:
     name = system.profile.entry(system.application).container
     containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
     image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
-    return _roll_out(world, f"a version with {defect}", _changed(system, _DEFECTS[defect](image), {}))
+    story = _roll_out(world, f"a version with {defect}", _changed(system, _DEFECTS[defect](image), {}))
+    return replace(story, works=False)
 
 
 def missing_image(image: str) -> str:
@@ -252,6 +255,32 @@ def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[
 def take_back(world: World) -> None:
     """Puts the former version back, as its owner would."""
     injector(world).end(world.things.get(Release).injection)
+
+
+def open_releases(world: World) -> list[Injection]:
+    """Those of the scenario that have not been taken back, the last one first."""
+    made = world.things.find(Injector)
+    return [one for one in reversed(made.open) if isinstance(one.fault, Released)] if made else []
+
+
+def is_stuck(world: World) -> bool:
+    """Whether a version that cannot work has been released and is still there."""
+    story = world.things.find(Release)
+    return story is not None and not story.works and story.injection in open_releases(world)
+
+
+def released_parts(world: World) -> Sequence[str]:
+    """The workloads that the scenario has released: all that serve a website, if it speaks of one."""
+    story, system = world.things.find(Release), world.installation
+    if story is None:
+        return []
+    return system.serving if story.works and world.subject in system.profile.web else [story.part]
+
+
+def under_way(world: World) -> list[str]:
+    """The rollouts of the scenario, forwards or back, that are not complete yet."""
+    seen = {part: look_at(world.installation, part) for part in released_parts(world)}
+    return [f"the {part} is being rolled out: {one}" for part, one in seen.items() if not rolled_out(one.body)]
 
 
 def demand_no_remains(world: World) -> None:

@@ -58,6 +58,11 @@ def stray(api: FakeApi) -> None:
     api.put("pods", "finished", NS, metadata={"labels": {"app": "site"}}, spec={}, status={"phase": "Succeeded"})
 
 
+def unserved(api: FakeApi) -> None:
+    api.get("ingresses", "site", NS)["status"] = {"loadBalancer": {}}
+    api.put("ingressclasses", "traefik", spec={"controller": "traefik.io/ingress-controller"})
+
+
 RISKY = {
     "asynchronous copies": (made.under_patroni(synchronous_mode=False), "PG-104"),
     "confirmed too early": (made.under_patroni(postgresql={"parameters": {"synchronous_commit": "local"}}), "PG-104"),
@@ -125,6 +130,16 @@ RISKY = {
         ),
         "WB-104",
     ),
+    "a release that may do without all": (
+        spoilt(
+            made.website(),
+            lambda api: api.get("deployments", "site", NS)["spec"].update(
+                strategy={"rollingUpdate": {"maxUnavailable": "100%"}}
+            ),
+        ),
+        "WB-104",
+    ),
+    "an ingress class without a controller": (spoilt(made.website(), unserved), "WB-101"),
     "a blind autoscaler": (spoilt(made.website(), blind), "WB-109"),
 }
 

@@ -28,6 +28,7 @@ from support.profiles.live import completed
 from support.running.needs import Needs
 from support.running.tags import find
 from support.running.vocabulary import all_victims
+from support.settings import settings_from
 from support.systems.installations import installation_for
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
@@ -120,6 +121,7 @@ def world_of(tmp_path: Path, home: Home, text: str) -> World:
         profile=completed(load_profile(written(tmp_path, text)), home.as_cluster()),
         cluster=home,
         run="run",
+        settings=settings_from({}),
         limits=Limits(at_rest=0.3),
         observer=lambda: notes,
         faults=lambda: fake(runner=runner),
@@ -142,7 +144,7 @@ class Run:
 
 def watch(world: World) -> None:
     """Customers who have been there for long."""
-    world.traffic = fake(run=Run(), others=[], warm_up=lambda _: None, needed_in_release=3000)
+    world.traffic = fake(run=Run(), others=[], warm_up=lambda _: None, thicken=lambda _: None, needed_in_release=3000)
 
 
 def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platform_is(world: World) -> None:
@@ -211,7 +213,7 @@ def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_servi
 
 @pytest.mark.parametrize(("selected", "named"), [("front", True), ("other", False)])
 def test_a_network_policy_is_named_when_no_answer_comes(world: World, home: Home, selected: str, named: bool) -> None:
-    spec = {"podSelector": {"matchLabels": {"app": selected}}, "policyTypes": ["Ingress"]}
+    spec = {"podSelector": {"matchLabels": {"app": selected}}, "policyTypes": ["Ingress"]}  # not on the observer's way
     home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
     seen: Any = world.installation.observer
     seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
