@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from support.components import network_policies
-from support.components.web import entrances, request_logs
+from support.components.web import certificates, entrances, request_logs
 from support.expect import expect
 from support.running.grammar import then, when
 from support.world import BehaveContext
@@ -19,6 +19,20 @@ def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
 def customers_visit_website(context: BehaveContext) -> None:
     """At each machine that lets customers in, ten for each instance; all must get the page of the public address."""
     context.world.things.put(entrances.visit(context.world.installation))
+
+
+@when("browsers check the certificate of the website at every entrance")
+def browsers_check_certificate(context: BehaveContext) -> None:
+    """They know the public authorities, and a private one if the profile names it."""
+    context.world.things.put(certificates.look(context.world.installation))
+
+
+@then("browsers trust the website for at least {days:Count} days")
+def browsers_trust_website(context: BehaveContext, days: int) -> None:
+    """Its certificate has its name, comes from a known authority, and nothing in its chain expires so soon."""
+    seen = context.world.things.get(certificates.Certificates)
+    expect(seen, certificates.are_trusted(), "Browsers do not trust the website")
+    expect(seen, certificates.are_trusted(days), f"Browsers will stop trusting the website within {days} days")
 
 
 @then("every request reaches the application")

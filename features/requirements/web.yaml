@@ -21,6 +21,17 @@ requirements:
   limit: 2 s
   refusal: an error page is never called an answer, whatever its status
   harm: none
+- id: WB-110
+  capability: Reached
+  title: Browsers trust the website, and will for two more weeks.
+  source: general
+  priority: P0
+  evidence: >-
+    chain, name and end of the certificate at every entrance, verified against Mozilla's authorities; the profile may name
+    a private authority (key `authority`); only for an https address; revocation is not checked
+  limit: 14 days
+  refusal: a certificate that has expired, has another name or comes from an unknown authority
+  harm: none
 
 # ------------------------------------------------------------------ Not interrupted
 - id: WB-102
@@ -29,7 +40,8 @@ requirements:
   source: general
   priority: P0
   evidence: >-
-    customers from the first instance on that leaves until the last one is replaced, for a minute at least
+    customers from the first instance on that leaves until the last one is replaced, for a minute at least; more of them
+    come while that lasts, and fewer than 100 in that time prove nothing
   limit: 0 failed of at least 3000
   harm: disruptive
 - id: WB-103
@@ -37,7 +49,7 @@ requirements:
   title: Hardly anybody notices when an instance is killed.
   source: general
   priority: P0
-  evidence: as WB-102
+  evidence: as WB-102; the share is that of the customers who come at a steady pace
   limit: 1 % failed at most, no gap over one second
   harm: disruptive
 - id: WB-104
@@ -46,8 +58,8 @@ requirements:
   source: general
   priority: P0
   evidence: >-
-    every workload that serves the website made anew, one after the other; a version with an image that does not exist,
-    which is taken back
+    every workload that serves the website made anew, one after the other; a version with an image that does not exist;
+    customers come as in WB-102, also while the release is taken back
   limit: 0 failed of at least 3000
   harm: disruptive
 - id: WB-105

@@ -10,3 +10,12 @@ Feature: A website under its public address
     Scenario: Customers get the page through every entrance
       When customers visit the website through every entrance
       Then every answer comes within 2 seconds
+
+  Rule: Browsers trust the website, and will for two more weeks
+
+    A browser that does not trust the certificate shows a warning instead of the page.
+
+    @WB-110 @smoke @critical @needs.web.https_address
+    Scenario: The certificate of the website is trusted at every entrance
+      When browsers check the certificate of the website at every entrance
+      Then browsers trust the website for at least 14 days

@@ -1,4 +1,4 @@
-"""One question now: HTTP, gRPC, SQL, Redis, TCP, UDP or a name, with a deadline and the time it took."""
+"""One question now: HTTP, gRPC, SQL, Redis, TCP, UDP, TLS or a name, with a deadline and the time it took."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 
 import psycopg
 
-from . import decoy, grpc
+from . import certificates, decoy, grpc
 from .resp import Redis, Refused
 from .runs import now
 from .sql import Account, Connection, Late
@@ -167,6 +167,7 @@ def _state(error: Exception) -> str:
 _KINDS: dict[str, Callable[[Mapping[str, Any], float], Awaitable[Answer]]] = {
     "http": _http,
     "grpc": _grpc,
+    "certificates": certificates.shown,
     "several": _several,
     "sql": _sql,
     "redis": _redis,

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import UTC, datetime
 from typing import Any
 
 from support.clients.http import Answer
 from support.components.incident import Judged
 from support.components.postgres.ledger import ReadBack
+from support.components.web.certificates import Certificates, Shown
 from support.components.web.entrances import Visits
 from support.components.workloads.replacement import Taken
 from support.observers.verdicts import Verdict
@@ -16,6 +18,7 @@ from support.systems.jewelry_shop.customers import LOOKS, SALES
 from support.tests.components.test_endurance import memory
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import FAULT, attempts, customers, failover
+from support.tests.fakes.certificates import issue
 from support.tests.jewelry_shop.test_shop_matchers import LEDGER, LOST, SERVED
 
 # ---------------------------------------------------------------- interruptions
@@ -62,9 +65,17 @@ def visited(status: int = 200, seconds: float = 0.1) -> Visits:
     return Visits(Web(url="http://notes.example.org", contains="Notes"), {"one": page}, list)
 
 
+def certified(days: int, distrust: str = "") -> Certificates:
+    """A certificate that lasts so long."""
+    shown = Shown("one", [issue("notes", names=["notes.example.org"], days=days).certificate], distrust)
+    return Certificates([shown], datetime.now(UTC))
+
+
 CONTROLS: dict[str, Control] = {
     "memory of each part": thing(memory(60, 63), memory(60, 90)),
     "page through every entrance": thing(visited(), visited(status=503)),
+    "trust in a website": thing(certified(90), certified(90, "self-signed certificate")),
+    "end of a certificate": thing(certified(15), certified(13)),
     "speed of every entrance": thing(visited(), visited(seconds=2.5)),
     "interruption of a website": interrupted(),
     "longest time without a page": thing(SERVED, replace(SERVED, gap=1.2)),

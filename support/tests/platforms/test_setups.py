@@ -89,7 +89,10 @@ def test_whatever_a_pod_takes_is_there(setup: System) -> None:
     taken = {(one["name"], one["key"]) for one in _named(files, "secretKeyRef")}
     whole = [one["name"] for one in _named(files, "secret") if "name" in one]  # an operator takes all of it
     taken |= {(name, key) for name in whole for key in setup.secrets[name]}
-    assert taken == {(name, key) for name, keys in setup.secrets.items() for key in keys}
+    made = {(name, key) for name, keys in setup.secrets.items() for key in keys}
+    leaves = {name for name, key in made if key == "leaf"}  # for an Ingress, as it is or sabotaged
+    assert taken == {(name, key) for name, key in made if name not in leaves and key != "ca.crt"}
+    assert {one["secretName"] for entries in _named(files, "tls") for one in entries} <= leaves
     settings = {one["metadata"]["name"] for one in files if one.get("kind") == "ConfigMap"}
     volumes = [one["configMap"] for one in _named(files, "volumes") for one in one if "configMap" in one]
     assert {one["name"] for one in (*_named(files, "configMapRef"), *volumes)} == settings

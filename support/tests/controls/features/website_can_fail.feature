@@ -56,3 +56,21 @@ Feature: Every sentence about any website can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The trust in a website
+    Given a shop whose "trust in a website" is "<state>"
+    Then browsers trust the website for at least 14 days
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The end of a certificate
+    Given a shop whose "end of a certificate" is "<state>"
+    Then browsers trust the website for at least 14 days
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -6,6 +6,19 @@ spec:
   selector: {app: notes}
   ports: [{name: http, port: 8888, targetPort: http}]
 ---
+# For profile-https.yaml; profile.yaml asks the Service.
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: notes
+spec:
+  ingressClassName: public
+  tls: [{hosts: [notes.example.test], secretName: notes-tls}]
+  rules:
+    - host: notes.example.test
+      http:
+        paths: [{path: /, pathType: Prefix, backend: {service: {name: notes, port: {name: http}}}}]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,0 +1,11 @@
+# The same notes as browsers reach them: through the Ingress, with a certificate of a private authority.
+promises: [web]
+cluster: {namespace: notes}
+workloads: {server: {deployment: notes, replicas: 2, port: 8888, health: /v1/__lbheartbeat__}}
+web:
+  notes:
+    url: https://notes.example.test
+    authority: notes-authority/ca.crt
+    page: /v1/
+    contains: kinto
+    workloads: [server]
