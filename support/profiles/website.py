@@ -61,6 +61,14 @@ class Web(Section):
     def _as_a_browser_shows_it(cls, url: object) -> object:
         return url.removesuffix("/") if isinstance(url, str) else url
 
+    @field_validator("url")
+    @classmethod
+    def _has_a_host(cls, url: str) -> str:
+        parts = urlsplit(url)  # raises ValueError for brackets that do not match, and so does a port that is no number
+        if parts.port == 0 or not parts.hostname:
+            raise ValueError("write a host and, if need be, a port, such as https://shop.example.org:8443")
+        return url
+
     @field_validator("authority")
     @classmethod
     def _is_a_place(cls, place: str) -> str:

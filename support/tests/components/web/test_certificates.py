@@ -137,6 +137,22 @@ def test_an_authority_that_cannot_be_meant_is_a_mistake(url: str, authority: str
         Web(url=url, authority=authority)
 
 
+@pytest.mark.parametrize("url", ["https://a.test:port", "https://[::1", "https://:443"])
+def test_a_url_without_a_host_and_port_to_verify_is_a_mistake(url: str) -> None:
+    with pytest.raises(ValidationError, match="url"):
+        Web(url=url)
+
+
+@pytest.mark.parametrize(("name", "trusted"), [("notes", True), ("notes.home.svc", True), ("front.home.svc", False)])
+def test_a_service_may_have_any_of_its_names(tmp_path: Path, home: Home, name: str, trusted: bool) -> None:
+    text = PROFILE.replace("http://notes:8000", 'https://notes:8000", authority: "trust/ca.crt')
+    system: Any = world_of(tmp_path, home, text).installation
+    with served(BaseHTTPRequestHandler, issue("notes", ROOT, [name]).context()) as port:
+        here = {"host": "127.0.0.1", "port": port}
+        system.observer.ask_several = lambda asked, *more: ask_several([one | here for one in asked], *more)
+        assert certificates.are_trusted(14).matches(certificates.look(system)) is trusted
+
+
 @pytest.mark.parametrize("own_default", [False, True], ids=["as Contour", "as Traefik"])
 def test_the_notes_are_trusted_until_they_are_sabotaged(tmp_path: Path, home: Home, own_default: bool) -> None:
     """Traefik shows a certificate of its own in the place of one that has another name."""
