@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from support.cluster import Json
+from support.cluster.selectors import selects
 from support.components.fault_injection import injector, warm_up
 from support.components.incident import let_happen
 from support.components.installation import Installation
@@ -31,6 +31,7 @@ class Deletion:
     others: frozenset[str]  # identities of the instances of the part before
     at: float  # on the suite's clock
     latest_work: str  # the system's mark when the instance was seen to be gone
+    gently: bool = False  # whether it was given its grace period
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +47,7 @@ class Taken:
 
     since: float  # on the customers' clock
     needed: int = IN_RELEASE  # requests without which nothing is said
+    by_fault: bool = False  # False: customers are only watched
 
 
 def lose_instance(world: World, part: str, loss: str) -> Deletion:
@@ -64,7 +66,8 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
         raise Unknown(f"no instance of {part} is ready that could be taken away")
     lost = let_happen(world, workload.lost(pods[0], loss), [pods[0]], alongside=earlier is not None)
     injector(world).end(lost)
-    return Deletion(part, pods[0], frozenset(pod.uid for pod in pods), at, world.installation.latest_work())
+    others = frozenset(pod.uid for pod in pods)
+    return Deletion(part, pods[0], others, at, world.installation.latest_work(), loss == "deleted gently")
 
 
 def stop_all(world: World, part: str, seconds: float) -> None:
@@ -91,7 +94,8 @@ def begin_to_count(world: World) -> None:
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
-        world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release))
+        traffic.thicken(world.suite.limits.warm_up)
+        world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release, by_fault=True))
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,6 +164,18 @@ class AskedFor:
     first_refused: str  # why, empty: granted
     second_refused: str
     budgets: int  # disruption budgets that cover the part
+    second_delayed: bool = False  # whether the API server throttled the second request before it decided
+
+    def doubt(self) -> str:
+        """Why the answers say nothing about a disruption budget; empty when they do."""
+        if (refused := self.first_refused or self.second_refused) and not self.budgets:
+            return f"an eviction of the {self.part} was refused although no disruption budget covers it: {refused}"
+        if self.second_delayed and self.budgets and not (self.first_refused or self.second_refused):
+            return (
+                f"the API server throttled the eviction of {self.second}, and {self.first} may have been replaced "
+                "before it was granted: run it again when the API server is less busy"
+            )
+        return ""
 
     def wrong(self) -> list[str]:
         """What was not as promised."""
@@ -211,7 +227,9 @@ def _ask(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
     fault = PodsEvicted(system.namespace, [first.name, second.name])
     injector(world).once(fault, [first, second], [world.traffic.run], alongside=alongside)
     refused, budgets = [fault.refused.get(pod.name, "") for pod in pods[:2]], _budgets(system, first)
-    return AskedFor(workload.name, first.name, second.name, refused[0], refused[1], budgets)
+    return AskedFor(
+        workload.name, first.name, second.name, refused[0], refused[1], budgets, second.name in fault.delayed
+    )
 
 
 def _candidates(workload: Workload) -> list[Pod]:
@@ -226,13 +244,9 @@ def _candidates(workload: Workload) -> list[Pod]:
 
 
 def _budgets(system: Installation, pod: Pod) -> int:
-    bodies = system.cluster.list("poddisruptionbudgets", system.namespace)
-    return sum(_covers(body, pod) for body in bodies)
-
-
-def _covers(body: Json, pod: Pod) -> bool:
-    wanted = body["spec"].get("selector", {}).get("matchLabels", {})
-    return all(pod.labels.get(name) == value for name, value in wanted.items())
+    """An empty selector covers every pod, a missing one none."""
+    selectors = [body["spec"].get("selector") for body in system.cluster.list("poddisruptionbudgets", system.namespace)]
+    return sum(one is not None and selects(one, pod.labels) for one in selectors)
 
 
 def _await_whole(world: World, part: str) -> None:
@@ -244,9 +258,14 @@ def _await_whole(world: World, part: str) -> None:
 
 
 def one_at_a_time() -> ComplaintMatcher[Maintenance]:
-    """Matches when every part gave its first instance and refused its second. Raises Unknown when one was not asked."""
+    """Matches when every part gave its first instance and its budget refused the second.
+
+    Raises Unknown when one was not asked, or when throttling has decided instead of a budget.
+    """
 
     def complaints(seen: Maintenance) -> list[str]:
+        if doubts := [one.doubt() for one in seen.asked if one.doubt()]:
+            raise Unknown("; ".join(doubts))
         found = [text for one in seen.asked for text in one.wrong()]
         if not seen.parts:
             raise Unknown("nothing has two instances, so maintenance could not ask for the second one")
