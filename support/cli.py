@@ -119,6 +119,12 @@ def _test(options: argparse.Namespace) -> int:
     from support.running import run
 
     os.environ.pop(_NOTIFY, None)  # a secret: nobody else needs it
+    if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
+        from support import profile_commands
+
+        profile_commands.check_files(Steps().say)
+        Steps().say("A dry run asks no cluster.")
+        return run.behave(options.behave, {})
     how = (options.behave, options.nodes, options.jobs, options.seed)
     return run.test(*how, notify=options.notify, failed=options.failed, in_cluster=options.in_cluster)
 
@@ -144,17 +150,9 @@ def _prove(options: argparse.Namespace) -> int:
 
 
 def _halt(_: argparse.Namespace) -> int:
-    from support.faults import halt, lease
-    from support.observers import strangers
-    from support.platforms import choice
+    from support import profile_commands
 
-    where = choice.settle(Steps().say)
-    cluster = where.connect()
-    stopped = lease.stop_runs(cluster)  # first: they would break the next thing
-    ended = halt.halt(cluster, where.platform) or [f"no fault is open in context {cluster.context} at {cluster.server}"]
-    for line in [*stopped, *ended, *strangers.remove_left(cluster, older_than=0)]:
-        print(line)
-    return ExitCode.OK
+    return profile_commands.halt(print, Steps().say)
 
 
 def _rights(options: argparse.Namespace) -> int:
@@ -197,16 +195,10 @@ def _discover(options: argparse.Namespace) -> int:
 
 
 def _profile(options: argparse.Namespace) -> int:
-    from support.discovery.check import check
-    from support.platforms import choice
+    from support import profile_commands
 
     os.environ["HOLDFAST_PROFILE"] = options.file
-    where, code = choice.settle(print), int(ExitCode.OK)
-    for name, profile in where.profiles.items():
-        checked = check(where.connect(), where.platform, name, profile)
-        print("\n".join(checked.lines()))
-        code = code or checked.exit_code
-    return code
+    return profile_commands.check(print, offline=options.offline)
 
 
 def _steps(options: argparse.Namespace) -> int:
@@ -325,6 +317,7 @@ def _parser() -> argparse.ArgumentParser:
     profile = command("profile", "say what a run with a profile would find, do and hit; nothing is changed", _profile)
     profile.add_argument("action", choices=["check"], help="compare it with its cluster")
     profile.add_argument("file", metavar="FILE", help="the file of the profile, or the name of one that is delivered")
+    profile.add_argument("--offline", action="store_true", help="check only the file, and ask no cluster")
     steps = command("steps", "list the sentences for features, with an example each, and the words that fit", _steps)
     steps.add_argument("about", nargs="*", help="only what has to do with these words, such as `database` or `svetu`")
     return parser

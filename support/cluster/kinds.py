@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Any
+from urllib.parse import quote
 
 Json = dict[str, Any]
 
@@ -25,8 +26,11 @@ class Kind:
     def path(self, namespace: str | None, name: str = "", subresource: str = "") -> str:
         """The address of the collection (no name), of one object, or of a part of it.
 
-        Raises ValueError for an object of a namespace when no namespace is given.
+        Raises ValueError for an object of a namespace when no namespace is given, and for a name that is a path.
         """
+        if {namespace, name} & {".", ".."}:
+            raise ValueError(f'"." and ".." are no names of {self.plural} or namespaces')
+        name, namespace = quote(name, safe=":"), quote(namespace or "", safe="")
         root = f"/api/{self.api}" if "/" not in self.api else f"/apis/{self.api}"
         if namespace and self.namespaced:
             root += f"/namespaces/{namespace}"

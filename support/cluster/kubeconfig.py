@@ -10,12 +10,17 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import yaml
-
+from support import yaml_files
 from support.cluster.kinds import Json
 from support.errors import ExitCode, Refusal
 
 _PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+_SWITCHES = ("insecure-skip-tls-verify", "disable-compression", "provideClusterInfo")
+_MOST_BYTES = 10 * yaml_files.MEGABYTE  # some 1,500 clusters with their certificates
+
+
+class NoKubeconfig(Refusal):
+    """None of the files exists."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +49,7 @@ class Kubeconfig:
         """
         if not any(file.exists() for file in self.files):
             remedy = "Run `uv run holdfast up` to start a cluster here, or name another file with HOLDFAST_KUBECONFIG."
-            raise Refusal(f"There is no Kubernetes configuration at {self}.", remedy, ExitCode.NO_PLATFORM)
+            raise NoKubeconfig(f"There is no Kubernetes configuration at {self}.", remedy, ExitCode.NO_PLATFORM)
         context = context or self.current
         if context not in self.contexts:
             known = ", ".join(self.contexts) or "none"
@@ -79,13 +84,18 @@ def read(files: Sequence[Path]) -> Kubeconfig:
 
 def _body_of(file: Path) -> Json:
     try:
-        body: Any = yaml.safe_load(file.read_text(encoding="utf-8"))
+        body: Any = yaml_files.read(file, _MOST_BYTES, _as_kubectl_reads_it).body
         entries = [(kind, entry) for kind in ("context", "cluster", "user") for entry in body.get(f"{kind}s") or []]
-        if all("name" in entry and isinstance(entry.get(kind) or {}, dict) for kind, entry in entries):
+        if not all("name" in entry and isinstance(entry.get(kind) or {}, dict) for kind, entry in entries):
+            reason = "an entry has no name, or no settings below it"
+        elif not all(isinstance((entry.get(kind) or {}).get("exec") or {}, dict) for kind, entry in entries):
+            reason = "`exec` has no settings below it"
+        else:
             return dict(body)
-        reason = "an entry has no name, or no settings below it"
-    except (yaml.YAMLError, OSError, UnicodeDecodeError, AttributeError, TypeError) as error:
-        reason = "it is empty or something else" if isinstance(error, AttributeError | TypeError) else str(error)
+    except yaml_files.Unreadable as error:
+        reason = str(error)
+    except (AttributeError, TypeError):
+        reason = "it is empty or something else"
     raise Refusal(
         f"{file} is no kubeconfig ({' '.join(reason.split())}).",
         "Mend it, or name another one with HOLDFAST_KUBECONFIG.",
@@ -93,10 +103,17 @@ def _body_of(file: Path) -> Json:
     )
 
 
+def _as_kubectl_reads_it(value: Any, text: str, place: yaml_files.Place) -> Any:
+    """A switch may say yes or no; a name or a token of digits is text."""
+    if place and place[-1] in _SWITCHES:
+        return text.lower() in ("true", "yes", "y", "on")
+    return value if value is None or "extensions" in place else text
+
+
 def _with_paths(entry: Json, folder: Path) -> Json:
     """The entry with its paths made absolute: each is meant from the folder of the file in which it stands."""
     keys = [key for key in _PATHS if entry.get(key)]
-    whole = entry | {key: str(folder.absolute() / entry[key]) for key in keys}
+    whole = entry | {key: str(folder.absolute() / str(entry[key])) for key in keys}
     program = whole.get("exec") or {}
     command = str(program.get("command", ""))
     if "/" in command:  # without a slash it is looked for on PATH

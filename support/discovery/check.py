@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from support.cluster import ApiError, Cluster, NotFound
+from support.cluster.errors import Forbidden
 from support.components.installation import entrances_by_machine
 from support.components.services import Addresses
 from support.components.workloads.workloads import Parts, PartState
@@ -50,12 +51,16 @@ class Checked:
     skipped: Mapping[str, Sequence[str]]  # reason -> promises of the scenarios that would not
     hit: Sequence[str]  # whom the run would hit
     refusals: Sequence[Refusal]  # why it would break nothing, or not even begin
+    cordoned: bool = False  # whether every instance that it would hit is on a cordoned node
 
     @property
     def exit_code(self) -> int:
-        """USAGE when the profile does not fit, MISSING_RIGHT when the run could not begin, else OK."""
-        missing = any(one.exit_code == ExitCode.MISSING_RIGHT for one in self.refusals)
-        return ExitCode.USAGE if self.differences else ExitCode.MISSING_RIGHT if missing else ExitCode.OK
+        """USAGE when the profile does not fit, MISSING_RIGHT when no run could begin, UNSAFE_TARGET when `cordoned`."""
+        if self.differences:
+            return ExitCode.USAGE
+        if any(one.exit_code == ExitCode.MISSING_RIGHT for one in self.refusals):
+            return ExitCode.MISSING_RIGHT
+        return ExitCode.UNSAFE_TARGET if self.cordoned else ExitCode.OK
 
     def lines(self) -> Iterator[str]:
         """All of it, for a reader."""
@@ -94,14 +99,17 @@ def _look(cluster: Cluster, platform: Platform, name: str, profile: Profile) -> 
     wrong = {word: _complaints(state, asleep=asleep) for word, state in states.items()}
     wrong |= at_once(dict(_questions(cluster, found, parts, asleep=asleep)), _STAGE_S)
     chosen, skipped = _planned(cluster, platform, name, found)
+    tried = {word: states[word] for word in _tried(found, states, chosen)}
+    cordons, everywhere = _cordons(cluster, tried) if any(tags & _BREAKING for _, tags in chosen) else ([], False)
     return Checked(
         present=[word for word in states if not wrong[word]],
         asleep=f"holdfast up {ours.option}" if ours else "",
         differences=[text for what, told in wrong.items() for text in _told(what, told)],
         chosen=chosen,
         skipped=skipped,
-        hit=list(_hit({word: states[word] for word in _tried(found, states, chosen)}, chosen)),
-        refusals=_refusals(cluster, found, chosen),
+        hit=list(_hit(tried, chosen)),
+        refusals=[*_refusals(cluster, found, chosen), *cordons],
+        cordoned=everywhere,
     )
 
 
@@ -218,6 +226,23 @@ def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario])
         machines = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
         which = ", ".join(machines) or "those on which they will run"
         yield f"machines, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
+
+
+def _cordons(cluster: Cluster, states: Mapping[str, PartState | ApiError]) -> tuple[list[Refusal], bool]:
+    """The refusal of faults on cordoned nodes, if there would be one, and whether it would meet every fault."""
+    try:
+        nodes = cluster.list("nodes")
+    except Forbidden:  # told among the missing rights
+        return [], False
+    cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}
+    used = {pod.node for one in states.values() if isinstance(one, PartState) for pod in one.pods if pod.node}
+    used = used or {node["metadata"]["name"] for node in nodes}  # asleep, it may come to run on any
+    if not (names := sorted(used & cordoned)):
+        return [], False
+    which = "Every fault" if used <= cordoned else "A fault on these nodes"
+    sentence = f"Cordoned: {', '.join(names)}. {which} would be refused, since a pod might not come back."
+    remedy = f"End the maintenance first: kubectl uncordon {' '.join(names)}"
+    return [Refusal(sentence, remedy, ExitCode.UNSAFE_TARGET)], used <= cordoned
 
 
 def _refusals(cluster: Cluster, profile: Profile, chosen: Sequence[Scenario]) -> list[Refusal]:

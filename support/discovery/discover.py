@@ -143,7 +143,7 @@ def _entry(one: Found) -> Iterator[str]:
     if not any(one.comments.values()) and len(short) <= _WIDTH:
         yield short
         return
-    yield f"  {_line(one.name, None).removesuffix(' null')}"
+    yield f"  {_flow(one.name)}:"
     for key, value in one.entry.items():
         comment = one.comments.get(key, "")
         line = f"    {_line(key, value, comment)}"
@@ -152,6 +152,9 @@ def _entry(one: Found) -> Iterator[str]:
 
 def _line(key: str, value: Any, comment: str = "") -> str:
     """A key with its value on one line."""
-    whole = isinstance(value, dict | list)  # which would else begin lines of their own
-    text = yaml.safe_dump({key: value}, default_flow_style=whole, width=sys.maxsize, sort_keys=False).strip()
-    return (text[1:-1] if whole else text) + (f"  # {comment}" if comment else "")
+    return f"{_flow(key)}: {_flow(value)}" + (f"  # {' '.join(comment.split())}" if comment else "")
+
+
+def _flow(value: Any) -> str:
+    """As an item of a list: as a key, PyYAML would give a long name a line of its own."""
+    return yaml.safe_dump([value], default_flow_style=True, width=sys.maxsize, sort_keys=False).strip()[1:-1]

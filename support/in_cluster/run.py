@@ -154,6 +154,7 @@ class _Run:
             f"{HOME}/profiles{os.path.normpath(name)}" if Path(name).is_absolute() else name for name in self.profiles
         )
         return {
+            **{name: value for one in self.profiles.values() for name, value in one.variables.items()},
             "HOME": HOME,
             "TMPDIR": HOME,
             "PYTHONPATH": f"{HOME}/{archives.PACKAGES}",

@@ -6,9 +6,10 @@ import re
 from datetime import date
 from typing import Any
 
-from pydantic import Field, model_validator
+from pydantic import Field, field_validator, model_validator
 
 from support.profiles.section import Section
+from support.profiles.values import Reason, reason
 
 _TIME = re.compile(r"\d+ (millisecond|second|minute)s?")  # as the features write one
 
@@ -16,9 +17,9 @@ _TIME = re.compile(r"\d+ (millisecond|second|minute)s?")  # as the features writ
 class ChangedLimit(Section):
     """A business limit that the owner of this platform has changed, in the words of the sentence that promises it."""
 
-    words: dict[str, str] = Field(title="<words of the promise>")
+    words: dict[str, str] = Field(title="<words of the promise>", min_length=1)
     """the words of the promise -> those that hold here, such as "30 seconds": "60 seconds" """
-    reason: str
+    reason: Reason
     """why it is another one here; the report says it"""
 
     @model_validator(mode="before")
@@ -28,6 +29,11 @@ class ChangedLimit(Section):
             return given
         words = {str(key): str(value) for key, value in given.items() if key != "reason"}
         return {"words": words} | ({"reason": given["reason"]} if "reason" in given else {})
+
+    @field_validator("words")
+    @classmethod
+    def _percent_as_the_features_write_it(cls, words: dict[str, str]) -> dict[str, str]:
+        return {old: re.sub(r"(?<=\d)\s?%", " %", new) for old, new in words.items()}
 
     @model_validator(mode="after")
     def _a_time_stays_a_time(self) -> ChangedLimit:
@@ -39,13 +45,29 @@ class ChangedLimit(Section):
 class KnownDefect(Section):
     """A promise that this platform is known to break. Its result stays what it is, the report says that it is known."""
 
-    reason: str
+    reason: Reason
     """what is broken"""
     until: date
     """the day by which it will be mended; afterwards nothing is said of it any more"""
 
+    @field_validator("until", mode="before")
+    @classmethod
+    def _a_number_is_no_day(cls, given: Any) -> Any:
+        if isinstance(given, int | float) or re.fullmatch(r"[-+]?[\d.]+", str(given)):  # else seconds since 1970
+            raise ValueError("write a day as 2027-03-31")
+        return given
 
-class Lacks(Section):
+
+class _Reasons(Section):
+    """A section in which a key holds because it has a reason."""
+
+    @field_validator("*", mode="before")
+    @classmethod
+    def _is_a_reason(cls, given: Any) -> Any:
+        return given if given == "" else reason(given)
+
+
+class Lacks(_Reasons):
     """What may not be done on this platform although the suite could, each with the reason why."""
 
     exec: str = ""
@@ -62,7 +84,7 @@ class Lacks(Section):
     """why neither the last instance of a workload nor a machine may be taken away"""
 
 
-class Allow(Section):
+class Allow(_Reasons):
     """What is refused everywhere else, because somebody's data could be lost by it; with the reason why not here."""
 
     data_loss: str = ""

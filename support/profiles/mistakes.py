@@ -11,17 +11,21 @@ from pydantic import BaseModel, ValidationError
 
 Place = tuple[int | str, ...]  # keys and names from the top of the file
 
+MOST_TOLD = 50  # mistakes of one file: nobody reads more, and each takes time to explain
+
 _MISSING, _UNKNOWN, _CHECKED, _VALUE = "missing", "extra_forbidden", "value_error", "value"
 # In the place of regular expressions and of a parser's words.
 _PLAINLY = {
     "string_pattern_mismatch": "it is not written in the right form",
     "date_from_datetime_parsing": "write a day as 2027-03-31",
+    "date_from_datetime_inexact": "write a day as 2027-03-31",
+    "string_type": "text belongs here; put a number, true or false in quotes",
 }
 
 
 def tell(error: ValidationError, model: type[BaseModel], above: str = "") -> list[str]:
     """One sentence for each mistake; `above`: the key under which `model` stands."""
-    known = [_whole(one["type"], one["loc"], one["msg"], model) for one in error.errors()]
+    known = [_whole(one["type"], one["loc"], one["msg"], model) for one in error.errors()[: 4 * MOST_TOLD]]
     misspelt = {(place[:-1], _meant(place, model)) for kind, place, _ in known if kind == _UNKNOWN}
     told = {place: _sentence(kind, place, message, model, above) for kind, place, message in reversed(known)}
     lacking = [place for kind, place, _ in known if kind == _MISSING and (place[:-1], place[-1]) in misspelt]
@@ -35,7 +39,7 @@ def _whole(kind: str, place: Place, message: str, model: type[BaseModel]) -> tup
         field = section.model_fields.get(str(place[end - 1])) if section else None
         if field and _has_forms(field.annotation):
             return _VALUE, place[:end], "this value does not fit"
-    return kind, place, message
+    return kind, tuple(key for key in place if key != "[key]"), message
 
 
 def _has_forms(annotation: Any) -> bool:

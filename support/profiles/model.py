@@ -6,13 +6,14 @@ The sentence below a key is what a user is told who has left it out or misspelt 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
 from support.profiles.differences import Allow, ChangedLimit, KnownDefect, Lacks
 from support.profiles.observer import Source
 from support.profiles.section import Section as Section  # systems with a section of their own build on it
+from support.profiles.values import Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
 from support.profiles.website import Web as Web
 from support.profiles.workload import Autoscaler as Autoscaler
 from support.profiles.workload import Volume as Volume
@@ -50,7 +51,7 @@ class Cluster(Section):
 class Account(Section):
     """An account: who, and where the credential is kept, never what it is."""
 
-    secret: str = Field(pattern=r"^[^/]+/[^/]+$")
+    secret: SecretKey
     """<secret>/<key> of the password"""
     user: str = ""
     """the name to sign in with"""
@@ -68,7 +69,7 @@ class DatabaseAccount(Account):
 class CloudNativePG(Section):
     """An operator that makes the members itself, without a workload, and fails them over."""
 
-    cluster: str
+    cluster: Name
     """the name of its object of the kind Cluster"""
 
     # How it labels them.
@@ -98,7 +99,7 @@ Roles = Patroni | CloudNativePG
 class Backup(Section):
     """Who makes backups of a database, and how fresh the latest was agreed to be."""
 
-    cronjob: str
+    cronjob: Name
     """the CronJob that makes them"""
     at_most_hours: float = Field(25, gt=0)
     """how old the latest good one may be"""
@@ -111,7 +112,7 @@ class Postgres(Workload):
     """the operator that runs it, in the place of a workload"""
     port: int = Field(5432, ge=0, le=65535)
     """the port of every member"""
-    followers: str = ""
+    followers: NameOrEmpty = ""
     """the Service that leads to the members that follow"""
     account: DatabaseAccount
     """the account that the suite uses there"""
@@ -153,7 +154,7 @@ class Sentinel(Workload):
     """the name by which the Sentinels know the master"""
     quorum: int = Field(0, ge=0)
     """how many of them were agreed to be needed to call the master lost; 0: as many as they are set to"""
-    password: str = Field("", pattern=r"^([^/]+/[^/]+)?$")
+    password: SecretKeyOrEmpty = ""
     """<secret>/<key> of the password of the Sentinels; empty: they want none"""
 
 
@@ -162,7 +163,7 @@ class Redis(Workload):
 
     port: int = Field(6379, ge=0, le=65535)
     """the port of every server"""
-    password: str = Field("", pattern=r"^([^/]+/[^/]+)?$")
+    password: SecretKeyOrEmpty = ""
     """<secret>/<key> of its password; empty: it wants none"""
     sentinel: Sentinel | None = None
     """who watches it; without it nothing takes over, and nothing of it is promised"""
@@ -171,11 +172,11 @@ class Redis(Workload):
 class FaultProxy(Section):
     """HAProxy between services, which delays, loses or refuses their calls when it is told to."""
 
-    service: str = "fault-proxy"
+    service: Name = "fault-proxy"
     """the Service through which the others are called"""
     control: int = Field(9999, ge=1, le=65535)
     """the port at which it is told what to do"""
-    routes: dict[str, int] = Field(min_length=1)
+    routes: dict[str, Annotated[int, Field(ge=1, le=65535)]] = Field(min_length=1)
     """the name of each entry that is called through it -> the port at which it is called there"""
 
 
@@ -200,11 +201,11 @@ class ContainerSizes(Section):
 class Configuration(Section):
     """Every setting and secret that must be there, and the workloads whose instances must use each secret."""
 
-    settings: dict[str, list[str]] = {}
+    settings: dict[Name, list[str]] = {}
     """ConfigMap -> its keys"""
     may_be_empty: list[str] = []
     """keys of settings that may be empty"""
-    secrets: dict[str, dict[str, list[str]]] = {}
+    secrets: dict[Name, dict[str, list[str]]] = {}
     """Secret -> key -> the names of the workloads that must use it"""
 
 
@@ -215,6 +216,8 @@ class Profile(Section):
     """the folders below features/ that this platform must keep, such as [postgres]"""
     cluster: Cluster
     """where the system lives"""
+    variables: dict[str, str] = {}
+    """environment variable -> its default; with this key, `${NAME}` in a value stands for that variable"""
     workloads: dict[str, Workload] = {}
     """what runs there, by the name that the features use"""
     postgres: dict[str, Postgres] = {}

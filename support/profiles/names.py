@@ -6,11 +6,14 @@ They are looked for in the file as it was read, so that they are told also when 
 from __future__ import annotations
 
 import difflib
+from collections import Counter
 from collections.abc import Collection, Iterator
 from typing import Any
 
 # Folders of features that are named like a section of the profile: they are promised of each entry of that section.
 GENERAL = ("postgres", "redis", "web")
+
+_MOST_COMPARED = 1000  # names among which a similar one is looked for: each takes some microseconds per mistake
 
 
 def mistakes_in_names(body: Any) -> Iterator[str]:
@@ -19,7 +22,7 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
     watched = [name for name in words_at(body, "redis") if words_at(body, "redis", name, "sentinel")]
     entries = dict[str, tuple[str, ...]](places) | {f"{name} watcher": ("redis", name, "sentinel") for name in watched}
     named = [*(name for name, _ in places), *words_at(body, "web")]
-    yield from (f"{name} is the name of two entries." for name in dict.fromkeys(named) if named.count(name) > 1)
+    yield from (f"{name} is the name of two entries." for name, times in Counter(named).items() if times > 1)
     for place in entries.values():
         yield from unknown(body, (*place, "reaches"), entries)
     for site in words_at(body, "web"):
@@ -34,7 +37,7 @@ def unknown(body: Any, place: tuple[str, ...], known: Collection[str]) -> Iterat
     """One sentence for each word in this place that is not known, with the one that it is close to."""
     for word in words_at(body, *place):
         if word not in known:
-            close = difflib.get_close_matches(word, known, n=1)
+            close = difflib.get_close_matches(word, known, n=1) if len(known) <= _MOST_COMPARED else []
             yield f"{'.'.join(place)}: there is no {word!r}.{f' Did you mean {close[0]!r}?' if close else ''}"
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pydantic import PositiveInt
 
 from support.profiles.section import Section
+from support.profiles.values import NameOrEmpty
 
 OWN_IMAGE = "holdfast/observer:1"  # in the clusters that holdfast makes
 PUBLIC_IMAGE = "docker.io/library/python:3.11"  # in all others; the slim one has no libpq
@@ -15,7 +16,7 @@ class Source(Section):
 
     image: str = ""
     """an image with Python 3.11 or later and libpq; empty: `python:3.11`, or what `holdfast up` has brought"""
-    pull_secret: str = ""
+    pull_secret: NameOrEmpty = ""
     """the Secret in the namespace `holdfast` that opens the registry of the image; empty: it is open to everybody"""
     load_per_pod: PositiveInt = 500
     """requests a second that one pod makes at most; more load is split over several"""

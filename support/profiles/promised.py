@@ -3,11 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from support.catalogue import promises
+from support.profiles.differences import ChangedLimit
 from support.profiles.names import words_at
+
+# The amounts that sentences have, as their steps read them.
+_AMOUNTS = {
+    "<time>": r"[1-9]\d* (?:millisecond|second|minute)s?",
+    "<percent>": r"(?:100|\d{1,2}(?:\.\d+)?) %",
+    "<money>": r"\d+\.\d\d",
+    "<count>": r"\d+",
+}
 
 
 def idle_limits(body: Any) -> Iterator[str]:
@@ -17,6 +26,22 @@ def idle_limits(body: Any) -> Iterator[str]:
             if words != "reason" and not any(map(whole_words([words]).search, sentences)):
                 said = " / ".join(dict.fromkeys(sentences)) or "nothing: no scenario checks it"
                 yield f'limits.{promise}: no sentence says "{words}". What is promised: {said}.'
+
+
+def misfitting_limits(limits: Mapping[str, ChangedLimit]) -> Iterator[str]:
+    """One sentence for each amount that is changed to another kind of thing: no step could read the sentence."""
+    for promise, sentences in _sentences(limits).items():
+        for old, new in limits[promise].words.items():
+            changed = {one: new.join(whole_words([old]).split(one)) for one in sentences if re.search(r"\d", old)}
+            if wrong := [after for before, after in changed.items() if _form(before) != _form(after)]:
+                yield f'limits.{promise}: "{new}" does not fit into "{wrong[0]}". Write it in the form of "{old}".'
+
+
+def _form(sentence: str) -> str:
+    """A sentence without its amounts and plurals."""
+    for kind, amount in _AMOUNTS.items():
+        sentence = re.sub(rf"(?<![\w.]){amount}(?!\w)", kind, sentence)
+    return re.sub(r"s\b", "", sentence)
 
 
 def promising(scenario: Any) -> list[Any]:

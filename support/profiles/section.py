@@ -2,10 +2,33 @@
 
 from __future__ import annotations
 
-from pydantic import BaseModel, ConfigDict
+from typing import Any, get_args
+
+from pydantic import BaseModel, ConfigDict, ValidationInfo, field_validator
 
 
 class Section(BaseModel):
     """A part of a profile. A key that it does not know is a mistake."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, use_attribute_docstrings=True)
+    model_config = ConfigDict(extra="forbid", frozen=True, use_attribute_docstrings=True, allow_inf_nan=False)
+
+    @field_validator("*", mode="before")
+    @classmethod
+    def _a_switch_is_no_number(cls, given: Any, info: ValidationInfo) -> Any:
+        if any(isinstance(one, bool) for one in _values(given)):
+            kind = cls.model_fields[info.field_name or ""].annotation
+            if {int, float} & {kind, *get_args(kind)}:
+                raise ValueError("true or false is no number")
+        return given
+
+    @field_validator("*")
+    @classmethod
+    def _no_amount_is_negative(cls, value: Any, info: ValidationInfo) -> Any:
+        free = Any in get_args(cls.model_fields[info.field_name or ""].annotation)  # such as the body of a request
+        if not free and any(isinstance(one, int | float) and one < 0 for one in _values(value)):
+            raise ValueError("it cannot be negative")
+        return value
+
+
+def _values(given: Any) -> list[Any]:
+    return list(given.values()) if isinstance(given, dict) else given if isinstance(given, list) else [given]

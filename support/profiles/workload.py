@@ -7,13 +7,15 @@ from collections.abc import Mapping
 
 from pydantic import Field, field_validator, model_validator
 
+from support.profiles import values
 from support.profiles.section import Section
+from support.profiles.values import Name, NameOrEmpty, Quantity
 
 
 class Autoscaler(Section):
     """What was agreed about growth."""
 
-    name: str
+    name: Name
     """the HorizontalPodAutoscaler"""
     min: int = Field(ge=1)
     """the smallest number of instances"""
@@ -21,20 +23,26 @@ class Autoscaler(Section):
     """the largest number of instances"""
     cpu_percent: int
     """the agreed use of processors, in percent of what an instance asks for"""
-    memory_average: str = ""
+    memory_average: Quantity = ""
     """the agreed use of memory by an instance, such as 280Mi; empty: it does not count"""
     # On the machine of the reference 45 to 92 with the customers beside them are needed for one instance more, from day
     # to day. A load peak begins with a sixth and is made larger by what it costs, so this need not be exact.
-    peak_per_s: int = 72
+    peak_per_s: int = Field(72, ge=1)
     """requests a second at which one instance more is needed, roughly"""
+
+    @model_validator(mode="after")
+    def _has_room(self) -> Autoscaler:
+        if self.min > self.max:
+            raise ValueError(f"min {self.min} is more than max {self.max}")
+        return self
 
 
 class Volume(Section):
     """The volume of each instance."""
 
-    claim: str
+    claim: Name
     """the name of the claim before that of the instance"""
-    size: str
+    size: Quantity
     """the size that was agreed, such as 1Gi"""
     path: str
     """where it is mounted"""
@@ -50,11 +58,11 @@ class AtLeast(Section):
 class Workload(Section):
     """Instances of one kind. Selector and container are those of the workload itself unless they are named here."""
 
-    deployment: str = ""
+    deployment: NameOrEmpty = ""
     """the Deployment"""
-    statefulset: str = ""
+    statefulset: NameOrEmpty = ""
     """the StatefulSet"""
-    daemonset: str = ""
+    daemonset: NameOrEmpty = ""
     """the DaemonSet"""
     replicas: int | AtLeast = 1
     """how many instances there must be, or {at_least: 2}; an autoscaler decides it within its own bounds"""
@@ -62,7 +70,7 @@ class Workload(Section):
     """what was agreed about growth"""
     selector: str = ""
     """the labels of the instances, as `kubectl get pods -l` takes them"""
-    container: str = ""
+    container: NameOrEmpty = ""
     """the container that does the work; empty: the first one"""
     port: int = Field(0, ge=0, le=65535)
     """the port on which an instance listens"""
@@ -85,10 +93,12 @@ class Workload(Section):
     @field_validator("service")
     @classmethod
     def _ports_are_numbers(cls, named: str | list[str]) -> str | list[str]:
-        if not all(
-            re.fullmatch(r"[^:]*(:\d+(, ?\d+)*)?", one) for one in ([named] if isinstance(named, str) else named)
-        ):
-            raise ValueError("ports are numbers")
+        for one in [named] if isinstance(named, str) else named:
+            service, colon, ports = one.partition(":")
+            numbers = re.fullmatch(r"\d{1,5}(, ?\d{1,5})*", ports) and max(map(int, ports.split(","))) <= 65535
+            if colon and not numbers:
+                raise ValueError("ports are numbers up to 65535")
+            values.name(service)
         return named
 
     @model_validator(mode="after")

@@ -167,7 +167,7 @@ def test_a_context_that_cannot_be_used_is_no_stack_trace(api: SmallApi, tmp_path
     ("content", "why"),
     [
         (b"a: [", "while parsing"),
-        (b"\xff", "can't decode"),
+        (b"\xff", "save the file as UTF-8"),
         (b"", "it is empty or something else"),
         (b"- a", "it is empty or something else"),
         (b"users: [{user: {}}]", "an entry has no name"),

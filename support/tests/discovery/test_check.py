@@ -136,3 +136,13 @@ def test_missing_rights() -> None:
 def test_a_system_that_is_not_there_at_all() -> None:
     with pytest.raises(Refusal, match="runs no postgres"):
         checked(FakeApi())
+
+
+@pytest.mark.parametrize(("cordoned", "code"), [(1, ExitCode.OK), (3, ExitCode.UNSAFE_TARGET)])
+def test_cordoned_nodes(cordoned: int, code: ExitCode) -> None:
+    api = databases()
+    for number in range(3):
+        api.put("nodes", f"machine-{number}", None, spec={"unschedulable": number < cordoned})
+    found = checked(api)
+    assert "kubectl uncordon machine-0" in str(found.refusals[0])
+    assert found.exit_code == code

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -279,3 +280,11 @@ def test_a_file_that_is_there_is_left_alone(tmp_path: Path) -> None:
     with pytest.raises(Refusal) as refused:
         save("other", file)
     assert (refused.value.exit_code, file.read_text()) == (ExitCode.USAGE, "mine")
+
+
+@pytest.mark.parametrize("length", [100, 142, 253])
+def test_a_long_name_is_written_as_valid_yaml(tmp_path: Path, length: int) -> None:
+    name = "a" * length
+    found = seen(made.under_patroni())
+    save(replace(found, found=[replace(found.found[0], name=name)]).profile(), tmp_path / "found.yaml")
+    assert list(load_profile(str(tmp_path / "found.yaml")).postgres) == [name]

@@ -28,7 +28,7 @@ from support.platforms import choice, delivery, kubectl
 from support.platforms.base import Need
 from support.platforms.docker import DockerPlatform
 from support.platforms.embedded.platform import EmbeddedPlatform
-from support.profiles import load_profile
+from support.profiles import files, load_profile
 from support.running import run
 from support.tests.running.test_parallel import PARALLEL, behave, project
 
@@ -135,7 +135,7 @@ WAYS = {
 }
 
 
-_READ_ONCE = cache(profiles._read)  # a profile is long
+_READ_ONCE = cache(files.read)  # a profile is long
 
 
 def _behave() -> int:
@@ -179,7 +179,7 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
     capfd: pytest.CaptureFixture[str],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(profiles, "_read", _READ_ONCE)
+    monkeypatch.setattr(profiles, "read", _READ_ONCE)
     monkeypatch.setattr(run, "behave", _child)
     monkeypatch.setattr(places, "new_run_dir", lambda _: home)
     monkeypatch.setattr(EmbeddedPlatform, "up", lambda *_: None)

@@ -1,0 +1,105 @@
+"""Commands that need only one of the two, a sound profile or a cluster: `profile check`, a dry run, and `halt`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from dataclasses import replace
+
+from support.catalogue import promises
+from support.cluster.kubeconfig import NoKubeconfig
+from support.errors import ExitCode, Refusal
+from support.platforms import choice
+from support.platforms.existing import EXISTING
+from support.profiles import load_profile, profile_names
+from support.profiles.files import file_of
+from support.profiles.salvage import contexts_in
+from support.yaml_files import Unreadable
+
+Say = Callable[[str], object]
+
+_PROFILE, _CONTEXT = "HOLDFAST_PROFILE", "HOLDFAST_CONTEXT"
+
+
+def check_files(say: Say) -> None:
+    """Reads the catalogue and the chosen profiles, and says so. Raises Refusal."""
+    promises()
+    names = profile_names()
+    for name in names:
+        load_profile(name)
+        say(f"The profile {name} has no mistakes in itself.")
+    os.environ[_PROFILE] = ",".join(names)  # children run in another folder
+
+
+def check(say: Say, *, offline: bool) -> int:
+    """Checks the chosen profiles, and compares them with their cluster where there is one."""
+    check_files(say)
+    if offline:
+        say("It was not compared with a cluster (--offline).")
+        return ExitCode.OK
+    named = os.environ.get("HOLDFAST_KUBECONFIG")
+    try:
+        where = choice.settle(say)
+        cluster = where.connect()
+    except Refusal as refusal:
+        if isinstance(refusal, NoKubeconfig) and not named:
+            say(f"It was not compared with a cluster. {refusal.sentence}")
+            return ExitCode.OK
+        say("It was not compared with a cluster; --offline checks only the file.")
+        raise
+    from support.discovery.check import check as compare  # which takes a second to load
+
+    code = int(ExitCode.OK)
+    for name, profile in where.profiles.items():
+        checked = compare(cluster, where.platform, name, profile)
+        say("\n".join(checked.lines()))
+        code = code or checked.exit_code
+    return code
+
+
+def halt(say: Say, remark: Say) -> int:
+    """Ends all faults in the cluster of each chosen profile; a profile or a catalogue may have any mistake."""
+    contexts = [context for name in profile_names() for context in _contexts_of(name, remark)]
+    os.environ.pop(_PROFILE, None)
+    if os.environ.get(_CONTEXT) or os.environ.get("HOLDFAST_PLATFORM", "") not in ("", EXISTING):
+        contexts = []  # these count before a profile, as for every command
+    code = int(ExitCode.OK)
+    *others, last = dict.fromkeys(filter(None, contexts)) or [""]
+    for context in others:
+        try:
+            _halt_in(context, say, remark)
+        except Refusal as refusal:  # the next cluster may still answer
+            remark(str(refusal))
+            code = refusal.exit_code
+    _halt_in(last, say, remark)
+    return code
+
+
+def _contexts_of(name: str, remark: Say) -> list[str]:
+    try:
+        return [load_profile(name).cluster.context]
+    except Refusal as refusal:
+        remark(f"{refusal.sentence.splitlines()[0].rstrip(':.')}. Faults are ended all the same.")
+    try:
+        found = contexts_in(file_of(name))
+    except (Refusal, Unreadable):
+        found = []
+    if not found and not os.environ.get(_CONTEXT):
+        remark(f"No context was found in {name}. If the cluster below is not the right one, name it with --context.")
+    return found
+
+
+def _halt_in(context: str, say: Say, remark: Say) -> None:
+    from support.faults import lease
+    from support.faults.halt import halt as mend
+    from support.observers import strangers
+
+    if context:
+        os.environ[_CONTEXT] = context
+    where = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
+    remark(str(where).removesuffix("; the systems that are delivered there"))
+    cluster = where.connect()
+    stopped = lease.stop_runs(cluster)  # first: they would break the next thing
+    ended = mend(cluster, where.platform) or [f"no fault is open in context {cluster.context} at {cluster.server}"]
+    for line in [*stopped, *ended, *strangers.remove_left(cluster, older_than=0)]:
+        say(line)

@@ -1,0 +1,84 @@
+"""Catalogues and kubeconfigs as people save and type them."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+import yaml
+
+from support.catalogue import promises
+from support.cluster.kubeconfig import read
+from support.errors import ExitCode, Refusal
+
+CATALOGUE = "requirements:\n- id: WB-900\n  title: It works.\n"
+KUBECONFIG = """\
+current-context: shop
+contexts: [{name: shop, context: {cluster: c, user: u}}]
+clusters: [{name: c, cluster: {server: "https://127.0.0.1:1", insecure-skip-tls-verify: no}}]
+users: [{name: u, user: {token: 01234}}]
+"""
+DEEP = "a: " + "[" * 100_000
+
+
+@pytest.mark.parametrize(
+    ("text", "told"),
+    [
+        (CATALOGUE.replace("It works", "Checkout: it works"), "line 3 has a colon inside of a value"),
+        (CATALOGUE.replace("title", "Title"), "WB-900 has the key 'Title': write 'title'"),
+        (CATALOGUE + "  ham: disruptive", "write 'harm'"),
+        (CATALOGUE + "  harm: some", "it may be none, disruptive, destructive"),
+        (CATALOGUE + "- {id: WB-900, title: Again.}", "WB-900 occurs twice"),
+        (CATALOGUE + "  id: WB-901", "the key 'id' twice, in lines 2 and 4"),
+        (CATALOGUE + "- title: No id.", "promise number 2 lacks 'id'"),
+        (CATALOGUE + "- WB-901", "promise number 2 needs keys"),
+        (CATALOGUE + "document: {Goals: {Speed: WB-900}}", "needs a list of ids"),
+        (CATALOGUE + "document: {Goals: {Speed: [WB-901]}}", "WB-901, which is no promise"),
+        ("", "needs the key `requirements`"),
+        pytest.param(DEEP, "50 levels", id="deep"),
+    ],
+)
+def test_a_mistake_of_a_catalogue_is_named_with_its_file(tmp_path: Path, text: str, told: str) -> None:
+    (tmp_path / "web.yaml").write_text(text)
+    with pytest.raises(Refusal) as refusal:
+        promises(tmp_path)
+    assert str(refusal.value).startswith(f"The catalogue {tmp_path / 'web.yaml'} has a mistake: ")
+    assert told in str(refusal.value)
+    assert refusal.value.exit_code == ExitCode.USAGE
+
+
+def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
+    (tmp_path / "web.yaml").write_text(CATALOGUE + "  limit: 1.50\n  source: no\n  owner: Ann\n---\n", "utf-16")
+    assert [(one.limit, one.source) for one in promises(tmp_path).values()] == [("1.50", "no")]
+
+
+@pytest.mark.parametrize(
+    ("content", "context"),
+    [
+        (KUBECONFIG.encode("utf-16"), "shop"),
+        (f"{KUBECONFIG}---\n".encode(), "shop"),
+        (KUBECONFIG.replace("\n", "\t\n").encode(), "shop"),
+        (json.dumps(yaml.safe_load(KUBECONFIG.replace("01234", "'01234'")), indent="\t").encode(), "shop"),
+        *((KUBECONFIG.replace("shop", name).encode(), name) for name in ("2026-13-01", "1.10", "010", "on")),
+    ],
+)
+def test_a_kubeconfig_is_read_however_it_was_saved(tmp_path: Path, content: bytes, context: str) -> None:
+    (tmp_path / "config").write_bytes(content)
+    access = read([tmp_path / "config"]).access()
+    assert (access.context, access.user) == (context, {"token": "01234"})
+    assert access.cluster["insecure-skip-tls-verify"] is False
+
+
+@pytest.mark.parametrize(
+    ("token", "told"),
+    [
+        *(("*secret", "alias"), ("!secret a", "tag"), ('"secret', "not YAML"), ("a, exec: secret", "`exec`")),
+        pytest.param(DEEP.removeprefix("a: "), "50 levels", id="deep"),
+    ],
+)
+def test_the_refusal_of_a_kubeconfig_shows_no_credential(tmp_path: Path, token: str, told: str) -> None:
+    (tmp_path / "config").write_text(KUBECONFIG.replace("01234", token))
+    with pytest.raises(Refusal, match=told) as refusal:
+        read([tmp_path / "config"])
+    assert "secret" not in str(refusal.value)

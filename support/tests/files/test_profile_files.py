@@ -1,0 +1,209 @@
+"""A profile as people save and type it gives the same as a clean one, or a sentence that names the cause."""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from pathlib import Path
+
+import pytest
+import yaml
+
+from support.cluster.kinds import kind_of
+from support.errors import ExitCode, Refusal
+from support.paths import project_dir
+from support.profiles import Profile, load_profile, profile_names
+from support.profiles.differences import Allow, Lacks
+
+SITE = """\
+promises: [web]
+cluster: {namespace: site}
+workloads:
+  server: {deployment: site, replicas: 2}
+web:
+  site:
+    url: http://site
+    workloads: [server]
+"""
+STORE = SITE + "postgres:\n  orders:\n    statefulset: o\n    account: {secret: a/b}\n"
+WRITE = SITE + "    write:\n      path: /n/{id}\n      read: /n\n      body:\n        key: "
+
+
+@pytest.fixture(autouse=True)
+def in_an_empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+
+
+def loaded(content: str | bytes, name: str = "own.yaml") -> Profile:
+    Path(name).write_bytes(content.encode() if isinstance(content, str) else content)
+    return load_profile(name)
+
+
+def refused(content: str | bytes) -> str:
+    with pytest.raises(Refusal) as refusal:
+        loaded(content)
+    assert refusal.value.exit_code == ExitCode.USAGE
+    return str(refusal.value)
+
+
+@pytest.mark.parametrize("word", ['"no"', "no", "No.", "false", "'off'", "yes", "true", "0", '" "', "", "not allowed"])
+def test_a_yes_or_a_no_is_no_reason(word: str) -> None:
+    places = [f"allow:\n  {key}: " for key in Allow.model_fields] + [f"lacks:\n  {key}: " for key in Lacks.model_fields]
+    places += [
+        "limits:\n  WB-103:\n    1 %: 5 %\n    reason: ",
+        "expected:\n  WB-103:\n    until: 2030-01-01\n    reason: ",
+    ]
+    assert [place for place in places if "takes a reason in words" not in refused(SITE + place + word)] == []
+
+
+@pytest.mark.parametrize("reason", ["No customers here.", "テスト用", ""])
+def test_a_reason_is_taken(reason: str) -> None:
+    assert loaded(f'{SITE}allow: {{data_loss: "{reason}"}}').allow.data_loss == reason
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        *(SITE.encode(encoding) for encoding in ("utf-8-sig", "utf-16", "utf-16-be", "utf-32")),
+        f"---\n{SITE}---\n",
+        SITE.replace("\n", "\t\r\n"),
+        json.dumps(yaml.safe_load(SITE), indent="\t"),
+        SITE.replace("{deployment: site, ", "{<<: [{deployment: site, replicas: 9}, {deployment: other}], "),
+        SITE.replace("replicas: 2", "replicas: 02"),
+        SITE + "redis:\nallow:\n",
+    ],
+)
+def test_another_way_to_save_it_changes_nothing(content: str | bytes) -> None:
+    assert loaded(content) == loaded(SITE)
+
+
+@pytest.mark.parametrize("name", ["P.YAML", "site.json", "profile"])
+def test_a_file_may_have_any_name(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert loaded(SITE, name).cluster.namespace == "site"
+    monkeypatch.setenv("HOLDFAST_PROFILE", name)
+    assert profile_names() == [str(Path(name).absolute())]
+
+
+def test_a_pipe_is_named() -> None:
+    os.mkfifo("pipe")
+    with pytest.raises(Refusal, match=r"it is a pipe.*save it as a file"):
+        load_profile("./pipe")
+
+
+def test_a_bare_key_names_a_section_and_null_does_not() -> None:
+    assert loaded(STORE + "    patroni:\n") == loaded(STORE + "    patroni: {}\n")
+    assert loaded(STORE + "    patroni: null\n").postgres["orders"].patroni is None
+
+
+@pytest.mark.parametrize(
+    ("typed", "sent"),
+    [
+        *((text, text) for text in ("NO", "on", "01234", "12:30", "2027-01-01", "+4930123", ".inf", "1_000")),
+        *(("-12", -12), ("1.5", 1.5), ("true", True), ("null", None), ("", None)),
+    ],
+)
+def test_a_body_is_sent_as_it_was_typed(typed: str, sent: object) -> None:
+    write = loaded(WRITE + typed).site.write
+    assert write
+    assert json.dumps(write.body) == json.dumps({"key": sent})
+
+
+@pytest.mark.parametrize("word", ["no", '"no"', "off", "false"])
+def test_a_switch_of_a_system_is_off(word: str) -> None:
+    shop = (project_dir() / "support/profiles/jewelry-shop.yaml").read_text()
+    assert not loaded(shop).lacking("own.receipts")
+    assert loaded(shop.replace("  receipts: true", f"  receipts: {word}")).lacking("own.receipts")
+
+
+def test_a_percentage_needs_no_space() -> None:
+    assert loaded(SITE + 'limits: {WB-103: {"1 %": "5%", reason: slow}}').limits["WB-103"].words == {"1 %": "5 %"}
+
+
+@pytest.mark.parametrize(
+    ("content", "told"),
+    [
+        *(
+            (f"{SITE}expected: {{WB-101: {{reason: x, until: {day}}}}}", "expected.WB-101.until: ")
+            for day in ("2027-31-03", "2027-02-30", "0")
+        ),
+        *(
+            (f'{SITE}limits: {{WB-103: {{"1 %": "{new}", reason: slow}}}}', 'in the form of "1 %"')
+            for new in ("5", "five percent", "0,5 %", "500 %", "3 seconds")
+        ),
+        (SITE.replace("replicas: 2", "replicas: -1"), "replicas: it cannot be negative"),
+        (SITE.replace("replicas: 2", "replicas: true"), "replicas: true or false is no number"),
+        (SITE.replace("replicas: 2", "autoscaler: {name: a, min: 5, max: 2, cpu_percent: 50}"), "min 5 is more than"),
+        (SITE.replace("replicas: 2", "volume: {claim: a, size: 1 GB, path: /a}"), "no Kubernetes quantity"),
+        (SITE.replace("namespace: site", "namespace: a, times: {pod_ready_s: -5}"), "it cannot be negative"),
+        (SITE.replace("namespace: site", "namespace: a, times: {pod_ready_s: inf}"), "finite number"),
+        (SITE + "    contains: \u201cWelcome\u201d", "line 9 has curly quotes"),
+        (SITE + "    contains:\u00a0Welcome\n", "line 9 has a no-break space"),
+        (SITE + "    contains: Sale: today\n", "line 9 has a colon inside of a value"),
+        (SITE + "    contains: 2024", "in quotes"),
+        (SITE + "    contains: !Ref a", "line 9 has a tag"),
+        (SITE + "    contains: {{ .Values.a }}", "line 9 has brackets where a key belongs"),
+        (SITE + "    contains: \x1b", "line 9 has the control character U+001B"),
+        ((SITE + "    contains: Grüße").encode("cp1252"), "line 9 is in an unknown encoding: save the file as UTF-8"),
+        (SITE.replace("    url", "\turl"), "line 7 is indented with a tab"),
+        (f"{SITE}---\n{SITE}", "a second document begins in line 10"),
+        (SITE + "own: &a {b: *a}", "inside of its own anchor"),
+        (SITE + "own: 5", "own: "),
+        (SITE.replace("deployment: site", 'deployment: "../../x y?z#"'), "deployment: '../../x y?z#' is no Kubernetes"),
+        (SITE.replace("replicas: 2", "service: [a, b/c]"), "'b/c' is no Kubernetes name"),
+        (STORE + "    backup: {cronjob: ..}", "'..' is no Kubernetes name"),
+        (STORE.replace("a/b", "../b"), "account.secret: it is not written in the right form"),
+        (SITE.replace("namespace: site", "namespace: ${NS}"), "line 2 has a variable inside of brackets"),
+        (SITE + "variables: [NOWHERE_SET]", "NOWHERE_SET is not set, and has no default"),
+        (SITE + "    contains: ${HOME}\nvariables: {}", "web.site.contains: ${HOME} is not among `variables`"),
+    ],
+)
+def test_a_mistake_is_named(content: str | bytes, told: str) -> None:
+    assert told in refused(content)
+
+
+def test_a_name_stays_one_part_of_an_api_path() -> None:
+    assert kind_of("pods").path("a/b", "../x y?z#") == "/api/v1/namespaces/a%2Fb/pods/..%2Fx%20y%3Fz%23"
+    with pytest.raises(ValueError, match="no names"):
+        kind_of("pods").path("a", "..")
+
+
+def test_variables_are_replaced_only_where_a_profile_asks_for_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("WORDS", "a: [b] # ${COUNT}")
+    text = SITE + "    contains: ${WORDS} $${KEPT}\n"
+    assert loaded(text).site.contains == "${WORDS} $${KEPT}"
+    asking = loaded(text.replace("replicas: 2", 'replicas: "${COUNT}"') + "variables: {WORDS: unused, COUNT: 3}")
+    assert (asking.site.contains, asking.entry("server").replicas) == ("a: [b] # ${COUNT} ${KEPT}", 3)
+    assert asking.variables == {"WORDS": "a: [b] # ${COUNT}", "COUNT": "3"}
+
+
+def entries(number: int, key: str = "deployment") -> str:
+    return SITE.replace("workloads:\n", "workloads:\n" + "".join(f"  w{n}: {{{key}: a}}\n" for n in range(number)))
+
+
+BEYOND = {
+    "aliases": (
+        "a0: &a0 [1]\n" + "".join(f"a{n + 1}: &a{n + 1} [{f'*a{n},' * 9}]\n" for n in range(9)),
+        "100,000 keys",
+    ),
+    "chain": ("a0: &a0 [1]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}]\n" for n in range(99)), "50 levels"),
+    "long aliases": (f"a: &a {'x' * 100_000}\nb: [{'*a,' * 1000}]", "1 MB, with aliases"),
+    "levels": ("a: " + "[" * 100_000 + "]" * 100_000, "50 levels"),
+    "size": ("# comment\n" * 200_000, "1 MB"),
+    "entries": (entries(30_000), "100,000 keys"),
+    "mistakes": (entries(3000, "deploymnet"), "more than 50 mistakes"),
+}
+
+
+@pytest.mark.parametrize("kind", BEYOND)
+def test_beyond_a_limit_it_is_refused_within_a_second(kind: str) -> None:
+    loaded(SITE)  # what every profile needs is loaded once
+    begun = time.process_time()
+    assert BEYOND[kind][1] in refused(BEYOND[kind][0])
+    assert time.process_time() - begun < 1
+
+
+def test_many_entries_take_linear_time() -> None:
+    begun = time.process_time()
+    assert len(loaded(entries(20_000)).workloads) == 20_001
+    assert time.process_time() - begun < 4  # comparing each name with all others takes twice as long alone
