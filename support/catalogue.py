@@ -90,9 +90,9 @@ def _catalogues(folder: Path | None) -> Mapping[str, Any]:
     found: dict[str, Any] = {}
     files: dict[str, Path] = {}
     homes: dict[str, str] = {}
-    for file in sorted((folder or project_dir() / "features" / "requirements").glob("*.yaml")):
+    for file in sorted((folder or project_dir() / "features" / "requirements").glob("[!.]*.yaml")):  # no editor's files
         try:
-            read = yaml_files.read(file, unquoted=lambda _, text, __: text)  # a catalogue has nothing but text
+            read = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)  # all is text
             mistake = next(read.mistakes("it"), "") or next(_mistakes(read.body, file.name, homes), "")
         except yaml_files.Unreadable as error:
             mistake = f"{error}."

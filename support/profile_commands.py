@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from support.catalogue import promises
+from support.cluster.errors import ApiError, Forbidden
 from support.cluster.kubeconfig import NoKubeconfig
 from support.errors import ExitCode, Refusal
 from support.platforms import choice
@@ -33,6 +34,8 @@ def check_files(say: Say) -> None:
 
 def check(say: Say, *, offline: bool) -> int:
     """Checks the chosen profiles, and compares them with their cluster where there is one."""
+    if not profile_names():
+        raise Refusal("The name of the profile is empty.", "Give its file or its name.", ExitCode.USAGE)
     check_files(say)
     if offline:
         say("It was not compared with a cluster (--offline).")
@@ -80,6 +83,8 @@ def _contexts_of(name: str, remark: Say) -> list[str]:
         return [load_profile(name).cluster.context]
     except Refusal as refusal:
         remark(f"{refusal.sentence.splitlines()[0].rstrip(':.')}. Faults are ended all the same.")
+    except Exception as error:  # also a broken feature file or settings module, which loading a profile reads
+        remark(f"The profile {name} could not be loaded ({type(error).__name__}). Faults are ended all the same.")
     try:
         found = contexts_in(file_of(name))
     except (Refusal, Unreadable):
@@ -99,7 +104,15 @@ def _halt_in(context: str, say: Say, remark: Say) -> None:
     where = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
     remark(str(where).removesuffix("; the systems that are delivered there"))
     cluster = where.connect()
-    stopped = lease.stop_runs(cluster)  # first: they would break the next thing
-    ended = mend(cluster, where.platform) or [f"no fault is open in context {cluster.context} at {cluster.server}"]
-    for line in [*stopped, *ended, *strangers.remove_left(cluster, older_than=0)]:
-        say(line)
+    there = f"context {cluster.context} at {cluster.server}"
+    try:
+        stopped = lease.stop_runs(cluster)  # first: they would break the next thing
+        for line in [*stopped, *(mend(cluster, where.platform) or [f"no fault is open in {there}"])]:
+            say(line)
+        for line in strangers.remove_left(cluster, older_than=0):
+            say(line)
+    except ApiError as error:
+        sentence = f"Faults may still be open in {there}: {str(error).rstrip('.')}."
+        if isinstance(error, Forbidden):
+            raise Refusal(sentence, "`holdfast rights` prints the roles.", ExitCode.MISSING_RIGHT) from error
+        raise Refusal(sentence, "Run `holdfast halt` again.", ExitCode.NO_PLATFORM) from error

@@ -6,6 +6,7 @@ what needs a number, a day or a switch converts the text itself.
 
 from __future__ import annotations
 
+import base64
 import json
 import re
 import stat
@@ -35,14 +36,18 @@ _SCALARS: dict[str, Callable[[str], Any]] = {
     "bool": lambda text: yaml.SafeLoader.bool_values[text.lower()],
     "int": lambda text: int(text, 16 if text.startswith("0x") else 10),
     "float": float,
+    "binary": lambda text: base64.b64decode(text).decode(),  # as Python's tools write bytes into a kubeconfig
     **dict.fromkeys(("str", "timestamp", "merge"), str),
 }
+_PAIR = re.compile(r"\\\\|(\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2})")  # or an escaped backslash
 # What a line may have that cannot be seen, or that looks right, when the parser stops at it.
 _HINTS = {
     r"^ *\t": "is indented with a tab: use spaces",
     r"[\u00a0\u202f]": "has a no-break space: use an ordinary one",
     r"^(<{7}|={7}|>{7})": "is left over from a merge conflict",
     r"[\[{,].*[^\"']\$\{": 'has a variable inside of brackets: put it in quotes, as "${NAME}"',
+    r"[\[{,].*[^\"' ]\{id\}": 'has {id} inside of brackets: put the value in quotes, as "/notes/{id}"',
+    r"^```": "is a code fence of Markdown: remove it",
     r"^[ -]*[\w-]+: +[^\"'\[{#]*:( |$)": "has a colon inside of a value: put the value in quotes",
 }
 
@@ -116,10 +121,13 @@ def head_of(file: Path, most_bytes: int) -> bytes:
 def _decoded(data: bytes) -> str:
     encoding = json.detect_encoding(data)  # YAML and JSON tell UTF-8, -16 and -32 apart in the same way
     try:
-        return data.decode(encoding)
+        text = data.decode(encoding)
     except UnicodeDecodeError as error:
         line = data.count(b"\n", 0, error.start) + 1
         raise Unreadable(f"line {line} is in an unknown encoding: save the file as UTF-8") from error
+    if text.lstrip().startswith("{"):  # JSON escapes an emoji as a surrogate pair, which libyaml refuses
+        return _PAIR.sub(lambda found: json.loads(f'"{found[1]}"') if found[1] else found[0], text)
+    return text
 
 
 def _demand_bounds(text: str, most_letters: int) -> None:
@@ -164,6 +172,12 @@ def _explained(error: yaml.MarkedYAMLError, text: str) -> str:
         line = "".join(lines[number : number + 1])[:500]  # enough for a hint, and the patterns stay quick
         if hint := next((hint for form, hint in _HINTS.items() if re.search(form, line)), ""):
             return f"line {number + 1} {hint}"
+    # Without its space a key is text that goes on in the next lines, where the parser stops.
+    before = [(number, line) for number, line in enumerate(lines[: mark.line], 1) if line.strip()[:1] not in ("", "#")]
+    for number, line in before[-1:] if re.search("mapping values|expected ':'", error.problem or "") else ():
+        if glued := re.match(r"[ -]*[\w-]+:([^ \t/])", line[:500]):
+            instead = ", not a no-break space" if glued[1].isspace() else ""
+            return f"line {number} needs an ordinary space after its colon{instead}"
     begun = f"{error.context} from line {error.context_mark.line + 1}, " if error.context_mark else ""
     return f"it is not YAML in line {mark.line + 1}, column {mark.column + 1}: {begun}{error.problem}"
 
@@ -190,7 +204,7 @@ class _Builder:
         except (KeyError, ValueError, TypeError) as error:
             why = "has a tag that cannot be read; text that begins with ! needs quotes"
             raise Unreadable(f"line {_line(node)} {why}") from error
-        return self._typed(value, node, place)
+        return value if tag == "binary" else self._typed(value, node, place)
 
     def _typed(self, value: Any, node: Any, place: Place) -> Any:
         try:

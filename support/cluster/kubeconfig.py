@@ -15,6 +15,7 @@ from support.cluster.kinds import Json
 from support.errors import ExitCode, Refusal
 
 _PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+_EMPTY = "it is empty or something else"
 _SWITCHES = ("insecure-skip-tls-verify", "disable-compression", "provideClusterInfo")
 _MOST_BYTES = 10 * yaml_files.MEGABYTE  # some 1,500 clusters with their certificates
 
@@ -67,24 +68,30 @@ class Kubeconfig:
 
 
 def read(files: Sequence[Path]) -> Kubeconfig:
-    """What these files say together; one that does not exist is passed over, as kubectl does.
+    """What these files say together; a missing one, or an empty one beside others, is passed over, as kubectl does.
 
     Raises Refusal when one of them is no kubeconfig.
     """
     current = ""
     found: dict[str, dict[str, Json]] = {"contexts": {}, "clusters": {}, "users": {}}
-    for file in [file for file in files if file.exists()]:
-        body = _body_of(file)
+    bodies = {file: _body_of(file) for file in files if file.exists()}
+    if bodies and all(body is None for body in bodies.values()):
+        raise _refusal(next(iter(bodies)), _EMPTY)
+    for file, body in ((file, body) for file, body in bodies.items() if body):
         current = current or str(body.get("current-context") or "")
         for group, known in found.items():
             for entry in body.get(group) or []:
-                known.setdefault(str(entry["name"]), _with_paths(entry.get(group.removesuffix("s")) or {}, file.parent))
+                settings = _with_switches(entry.get(group.removesuffix("s")) or {})
+                known.setdefault(str(entry["name"]), _with_paths(settings, file.parent))
     return Kubeconfig(files, current, found["contexts"], found["clusters"], found["users"])
 
 
-def _body_of(file: Path) -> Json:
+def _body_of(file: Path) -> Json | None:
+    """None for an empty file."""
     try:
         body: Any = yaml_files.read(file, _MOST_BYTES, _as_kubectl_reads_it).body
+        if body is None:
+            return None
         entries = [(kind, entry) for kind in ("context", "cluster", "user") for entry in body.get(f"{kind}s") or []]
         if not all("name" in entry and isinstance(entry.get(kind) or {}, dict) for kind, entry in entries):
             reason = "an entry has no name, or no settings below it"
@@ -95,8 +102,12 @@ def _body_of(file: Path) -> Json:
     except yaml_files.Unreadable as error:
         reason = str(error)
     except (AttributeError, TypeError):
-        reason = "it is empty or something else"
-    raise Refusal(
+        reason = _EMPTY
+    raise _refusal(file, reason)
+
+
+def _refusal(file: Path, reason: str) -> Refusal:
+    return Refusal(
         f"{file} is no kubeconfig ({' '.join(reason.split())}).",
         "Mend it, or name another one with HOLDFAST_KUBECONFIG.",
         ExitCode.NO_PLATFORM,
@@ -104,10 +115,14 @@ def _body_of(file: Path) -> Json:
 
 
 def _as_kubectl_reads_it(value: Any, text: str, place: yaml_files.Place) -> Any:
-    """A switch may say yes or no; a name or a token of digits is text."""
-    if place and place[-1] in _SWITCHES:
-        return text.lower() in ("true", "yes", "y", "on")
+    """A name or a token of digits is text."""
     return value if value is None or "extensions" in place else text
+
+
+def _with_switches(entry: Json) -> Json:
+    """The entry with its switches as booleans: as text, "false" would count as on."""
+    found = {key: str(entry[key]).lower() in ("true", "yes", "y", "on") for key in _SWITCHES if key in entry}
+    return entry | found | ({"exec": _with_switches(entry["exec"])} if isinstance(entry.get("exec"), dict) else {})
 
 
 def _with_paths(entry: Json, folder: Path) -> Json:

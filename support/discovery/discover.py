@@ -70,6 +70,8 @@ def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
 
     Raises Refusal when there is no such namespace, when it may not be read, or when nothing there is known.
     """
+    if not namespace.strip("."):
+        raise Refusal(f'"{namespace}" is no name of a namespace.', "Name one with -n.", ExitCode.USAGE)
     around = read(cluster, namespace)
     everything = workloads(around)
     found = _described(around, everything)

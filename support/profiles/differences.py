@@ -9,9 +9,14 @@ from typing import Any
 from pydantic import Field, field_validator, model_validator
 
 from support.profiles.section import Section
-from support.profiles.values import Reason, reason
+from support.profiles.values import consent, reason
 
 _TIME = re.compile(r"\d+ (millisecond|second|minute)s?")  # as the features write one
+
+
+def spaced(words: str) -> str:
+    """With a space before the percent sign, as the features write it."""
+    return re.sub(r"(?<=\d)\s?%", " %", words)
 
 
 class ChangedLimit(Section):
@@ -19,7 +24,7 @@ class ChangedLimit(Section):
 
     words: dict[str, str] = Field(title="<words of the promise>", min_length=1)
     """the words of the promise -> those that hold here, such as "30 seconds": "60 seconds" """
-    reason: Reason
+    reason: str
     """why it is another one here; the report says it"""
 
     @model_validator(mode="before")
@@ -27,13 +32,15 @@ class ChangedLimit(Section):
     def _words_beside_the_reason(cls, given: Any) -> Any:
         if not isinstance(given, dict) or "words" in given:
             return given
+        if empty := [key for key, value in given.items() if key != "reason" and value in ({}, "", None)]:
+            raise ValueError(f'"{empty[0]}" needs the words that hold here after it')
         words = {str(key): str(value) for key, value in given.items() if key != "reason"}
         return {"words": words} | ({"reason": given["reason"]} if "reason" in given else {})
 
     @field_validator("words")
     @classmethod
     def _percent_as_the_features_write_it(cls, words: dict[str, str]) -> dict[str, str]:
-        return {old: re.sub(r"(?<=\d)\s?%", " %", new) for old, new in words.items()}
+        return {spaced(old): spaced(new) for old, new in words.items()}
 
     @model_validator(mode="after")
     def _a_time_stays_a_time(self) -> ChangedLimit:
@@ -45,7 +52,7 @@ class ChangedLimit(Section):
 class KnownDefect(Section):
     """A promise that this platform is known to break. Its result stays what it is, the report says that it is known."""
 
-    reason: Reason
+    reason: str
     """what is broken"""
     until: date
     """the day by which it will be mended; afterwards nothing is said of it any more"""
@@ -58,16 +65,7 @@ class KnownDefect(Section):
         return given
 
 
-class _Reasons(Section):
-    """A section in which a key holds because it has a reason."""
-
-    @field_validator("*", mode="before")
-    @classmethod
-    def _is_a_reason(cls, given: Any) -> Any:
-        return given if given == "" else reason(given)
-
-
-class Lacks(_Reasons):
+class Lacks(Section):
     """What may not be done on this platform although the suite could, each with the reason why."""
 
     exec: str = ""
@@ -83,9 +81,13 @@ class Lacks(_Reasons):
     destructive: str = ""
     """why neither the last instance of a workload nor a machine may be taken away"""
 
+    _are_reasons = field_validator("*", mode="before")(reason)
 
-class Allow(_Reasons):
+
+class Allow(Section):
     """What is refused everywhere else, because somebody's data could be lost by it; with the reason why not here."""
 
     data_loss: str = ""
     """why a leader may be stopped although writes can be lost with it that were confirmed"""
+
+    _are_consents = field_validator("*", mode="before")(consent)

@@ -62,7 +62,10 @@ def _is_path(name: str) -> bool:
 def _as_meant(value: Any, text: str, place: yaml_files.Place) -> Any:
     """A key with nothing after it, such as `patroni:`, names a section; only in a request's body it is JSON's null."""
     if not text:
-        return value if place[2:4] == ("write", "body") and place[4:] else {}
+        inside = place[4:] if place[2:4] == ("write", "body") else ()
+        if inside[1:] and inside[-1] == "id":
+            raise ValueError('has {id} without quotes, which YAML reads as a key: write "{id}", or `id: null`')
+        return value if inside else {}
     if _CURLY_QUOTED.fullmatch(text):
         raise ValueError('has curly quotes, which would be a part of the text: use straight ones (")')
     if text != text.strip(_INVISIBLE) or re.search(f":[{_INVISIBLE}]", text):

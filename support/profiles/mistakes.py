@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import difflib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin
 
@@ -25,11 +25,21 @@ _PLAINLY = {
 
 def tell(error: ValidationError, model: type[BaseModel], above: str = "") -> list[str]:
     """One sentence for each mistake; `above`: the key under which `model` stands."""
-    known = [_whole(one["type"], one["loc"], one["msg"], model) for one in error.errors()[: 4 * MOST_TOLD]]
+    known = [_whole(*_found(one), model) for one in error.errors()[: 4 * MOST_TOLD]]
     misspelt = {(place[:-1], _meant(place, model)) for kind, place, _ in known if kind == _UNKNOWN}
     told = {place: _sentence(kind, place, message, model, above) for kind, place, message in reversed(known)}
     lacking = [place for kind, place, _ in known if kind == _MISSING and (place[:-1], place[-1]) in misspelt]
     return [sentence for place, sentence in reversed(told.items()) if place not in lacking]
+
+
+def _found(error: Mapping[str, Any]) -> tuple[str, Place, str]:
+    """Kind, place and message of a mistake; pydantic's own, unless the value shows a likelier cause."""
+    kind, given = error["type"], error["input"]
+    if kind.endswith("_type") and kind != "model_type" and given in ({}, None):
+        return _VALUE, error["loc"], "it has no value; text that begins with # needs quotes"
+    if kind not in (_MISSING, _UNKNOWN) and isinstance(given, str) and "${" in given:
+        return _VALUE, error["loc"], "it has a variable, which is replaced only if the key `variables` names it"
+    return kind, error["loc"], error["msg"]
 
 
 def _whole(kind: str, place: Place, message: str, model: type[BaseModel]) -> tuple[str, Place, str]:

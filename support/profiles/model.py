@@ -13,7 +13,7 @@ from pydantic import Field
 from support.profiles.differences import Allow, ChangedLimit, KnownDefect, Lacks
 from support.profiles.observer import Source
 from support.profiles.section import Section as Section  # systems with a section of their own build on it
-from support.profiles.values import Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
+from support.profiles.values import Name, NameOrEmpty, Namespace, SecretKey, SecretKeyOrEmpty
 from support.profiles.website import Web as Web
 from support.profiles.workload import Autoscaler as Autoscaler
 from support.profiles.workload import Volume as Volume
@@ -36,7 +36,7 @@ class Times(Section):
 class Cluster(Section):
     """Where the system lives."""
 
-    namespace: str = Field(pattern=r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$")
+    namespace: Namespace
     """the namespace of the system"""
     context: str = ""
     """the only context of the kubeconfig under which this platform is meant; empty: whichever is chosen"""
@@ -81,7 +81,7 @@ class CloudNativePG(Section):
 class Patroni(Section):
     """What fails the database over."""
 
-    scope: str = ""
+    scope: str = Field("", pattern=r"^(\w[\w.-]*)?$")
     """the name of the cluster in Patroni's own records; empty: that of the StatefulSet"""
     port: int = Field(8008, ge=0, le=65535)
     """the port of Patroni's API"""

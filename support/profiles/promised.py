@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from support.catalogue import promises
-from support.profiles.differences import ChangedLimit
+from support.profiles.differences import ChangedLimit, spaced
 from support.profiles.names import words_at
 
 # The amounts that sentences have, as their steps read them.
@@ -23,7 +23,7 @@ def idle_limits(body: Any) -> Iterator[str]:
     """One sentence for each limit of a profile's file whose words stand in no sentence: it would change nothing."""
     for promise, sentences in _sentences(filter(promises().__contains__, words_at(body, "limits"))).items():
         for words in words_at(body, "limits", promise, "words") or words_at(body, "limits", promise):
-            if words != "reason" and not any(map(whole_words([words]).search, sentences)):
+            if words != "reason" and not (words.strip() and any(map(whole_words([spaced(words)]).search, sentences))):
                 said = " / ".join(dict.fromkeys(sentences)) or "nothing: no scenario checks it"
                 yield f'limits.{promise}: no sentence says "{words}". What is promised: {said}.'
 

@@ -5,30 +5,49 @@ from __future__ import annotations
 import re
 from typing import Annotated
 
-from pydantic import AfterValidator, BeforeValidator
+from pydantic import AfterValidator
 
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")  # RFC 1123, as the API server demands it
 _KEY = re.compile(r"[-\w.]{1,253}", re.ASCII)
 _QUANTITY = re.compile(r"\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?\d+)?")
-# Words that answer "may it?" and not "why?".
-_SWITCH = re.compile(
-    r"y|n|yes|no|yep|yeah|nope|true|false|on|off|ok|okay|none|null|nil|na|never|always|not|do|don|dont|t|please|thanks"
-    r"|way|(dis)?allow(ed)?|(en|dis)abled?|deny|denied|forbid(den)?|refused?|permitted|ja|nein|oui|non|s[ií]"
+_SWITCH = re.compile(r"[yn01]|yes|no|yep|yeah|nope|true|false|on|off|ok|okay|none|null|nil|ja|nein|oui|non|s[ií]")
+# A text of these words alone, with one of the first kind, says "not allowed".
+_DENIAL = re.compile(
+    r"no|false|off|none|never|not|don|dont|disallow(ed)?|disabled?|deny|denied|forbid(den)?|refused?|prohibited"
+    r"|unacceptable"
 )
+_FILLER = re.compile(r"do|t|please|thanks|way|it|is|at|all|here|ok|allow(ed)?|enabled|permitted|accept(ed|able)?")
+_BEGINS_WITH_NO = re.compile(r"\W*(no|false|off|never)\s*([,;:.!(#\u2013\u2014]|-\s)")
+_NO_REASON = "this takes a reason in words, not a yes or a no; for no, leave it out"
 
 
 def reason(given: object) -> object:
     """A reason counts as a yes whatever it says, so one that is itself a yes or a no is refused."""
-    words = re.findall(r"[^\W\d_]+", given.lower().replace("n/a", "")) if isinstance(given, str) else []
-    if all(map(_SWITCH.fullmatch, words)):
-        raise ValueError("this takes a reason in words, not a yes or a no; for no, leave it out")
+    if not isinstance(given, str) or (given and all(map(_SWITCH.fullmatch, re.findall(r"\w+", given.lower())))):
+        raise ValueError(_NO_REASON)
+    return given
+
+
+def consent(given: object) -> object:
+    """A reason that switches a guard off: whatever reads as "not allowed" is refused, too."""
+    text = re.sub(r"data[ _-]?loss", " ", str(reason(given)).lower().replace("n/a", "none"))
+    words = [word for word in re.findall(r"\w+", text) if not _FILLER.fullmatch(word)]
+    if _BEGINS_WITH_NO.match(text) or (words and all(map(_DENIAL.fullmatch, words))):
+        raise ValueError(_NO_REASON)
     return given
 
 
 def name(text: str) -> str:
     """The name of a Kubernetes object, or nothing."""
     if text and not _NAME.fullmatch(text):
-        raise ValueError(f"{text[:80]!r} is no Kubernetes name, which has small letters, digits, - and . only")
+        rule = "which has up to 253 small letters, digits, - and ., and neither of the last two at an end"
+        raise ValueError(f"{text[:80]!r} is no Kubernetes name, {rule}")
+    return text
+
+
+def _namespace(text: str) -> str:
+    if not _NAME.fullmatch(text) or "." in text:
+        raise ValueError(f"{text[:80]!r} is no name of a namespace, which has small letters, digits and - only")
     return text
 
 
@@ -51,7 +70,7 @@ def _quantity(text: str) -> str:
     return text
 
 
-Reason = Annotated[str, BeforeValidator(reason)]
+Namespace = Annotated[str, AfterValidator(_namespace)]
 NameOrEmpty = Annotated[str, AfterValidator(name)]
 Name = Annotated[NameOrEmpty, AfterValidator(_needed)]
 SecretKeyOrEmpty = Annotated[str, AfterValidator(_secret_key)]

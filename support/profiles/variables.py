@@ -6,7 +6,7 @@ import os
 import re
 from typing import Any
 
-from support.yaml_files import Place
+from support.yaml_files import MEGABYTE, Place
 
 _USE = re.compile(r"\$(\$?)\{([^{}]*)\}")  # with a second $ it stands for itself
 
@@ -24,12 +24,16 @@ def substituted(body: Any) -> tuple[Any, list[str]]:
     values = {name: os.environ.get(name) or _default(one) for name, one in declared.items() if name.isidentifier()}
     found += [f"variables: {name} is not set, and has no default." for name, value in values.items() if value is None]
 
+    room = MEGABYTE  # letters that variables may bring
+
     def text(given: str, place: Place) -> str:
         def value(use: re.Match[str]) -> str:
+            nonlocal room
             if not use[1] and use[2] not in declared:
                 found.append(f"{'.'.join(place)}: {use[0]} is not among `variables`; for this text write ${use[0]}.")
             known = values.get(use[2])
-            return use[0][1:] if use[1] else use[0] if known is None else known
+            room -= len(known or "")
+            return use[0][1:] if use[1] else use[0] if known is None or room < 0 else known
 
         return _USE.sub(value, given)
 
@@ -41,7 +45,8 @@ def substituted(body: Any) -> tuple[Any, list[str]]:
             return [filled(one, place) for one in part]
         return text(part, place) if isinstance(part, str) else part
 
-    return filled(body | {"variables": {}}, ()) | {"variables": values}, found
+    whole = filled(body | {"variables": {}}, ()) | {"variables": values}
+    return whole, found if room >= 0 else ["with its variables written out it passes the limit of 1 MB."]
 
 
 def _default(given: Any) -> str | None:

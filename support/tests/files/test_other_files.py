@@ -49,8 +49,11 @@ def test_a_mistake_of_a_catalogue_is_named_with_its_file(tmp_path: Path, text: s
 
 
 def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
-    (tmp_path / "web.yaml").write_text(CATALOGUE + "  limit: 1.50\n  source: no\n  owner: Ann\n---\n", "utf-16")
-    assert [(one.limit, one.source) for one in promises(tmp_path).values()] == [("1.50", "no")]
+    (tmp_path / "web.yaml").write_text(
+        CATALOGUE + "  limit: 1.50\n  source: no\n  tests: null\n  owner: Ann\n---\n", "utf-16"
+    )
+    (tmp_path / "._web.yaml").write_bytes(b"\0\5\26\7")  # as macOS leaves one on another file system
+    assert [(one.limit, one.source, one.tests) for one in promises(tmp_path).values()] == [("1.50", "no", "")]
 
 
 @pytest.mark.parametrize(
@@ -58,6 +61,8 @@ def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
     [
         (KUBECONFIG.encode("utf-16"), "shop"),
         (f"{KUBECONFIG}---\n".encode(), "shop"),
+        (KUBECONFIG.replace("verify: no", 'verify: "false"').encode(), "shop"),
+        (KUBECONFIG.replace("01234", "!!binary MDEyMzQ=").encode(), "shop"),
         (KUBECONFIG.replace("\n", "\t\n").encode(), "shop"),
         (json.dumps(yaml.safe_load(KUBECONFIG.replace("01234", "'01234'")), indent="\t").encode(), "shop"),
         *((KUBECONFIG.replace("shop", name).encode(), name) for name in ("2026-13-01", "1.10", "010", "on")),
@@ -82,3 +87,9 @@ def test_the_refusal_of_a_kubeconfig_shows_no_credential(tmp_path: Path, token: 
     with pytest.raises(Refusal, match=told) as refusal:
         read([tmp_path / "config"])
     assert "secret" not in str(refusal.value)
+
+
+def test_an_empty_kubeconfig_beside_another_is_passed_over(tmp_path: Path) -> None:
+    (tmp_path / "empty").touch()
+    (tmp_path / "config").write_text(KUBECONFIG.replace("verify: no", "verify: true"))
+    assert read([tmp_path / "empty", tmp_path / "config"]).access().cluster["insecure-skip-tls-verify"] is True

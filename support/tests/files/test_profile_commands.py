@@ -11,6 +11,7 @@ from unittest import mock
 import pytest
 
 from support import catalogue, cli
+from support.cluster.errors import error_for
 from support.errors import ExitCode
 from support.tests.fakes.small_api import SmallApi, small_api
 
@@ -109,3 +110,25 @@ def test_a_file_is_checked_without_a_cluster(words: str, code: int, capfd: pytes
     assert ("All sentences exist" if "--dry-run" in words else "not compared with a cluster") in told
     Path("own.yaml").write_text(SITE + "oven: 1")
     assert cli.main(words.split()) == ExitCode.USAGE
+
+
+def test_halt_outlives_any_error_in_loading_a_profile(apis: Apis, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("support.profiles.own_sections", mock.Mock(side_effect=SyntaxError))
+    assert halted(apis, SITE) == ["staging"]
+
+
+def test_halt_goes_on_when_one_cluster_refuses_it(
+    apis: Apis, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    refused = error_for(403, "Forbidden", "configmaps is forbidden")
+    monkeypatch.setattr("support.faults.intents.read_all", mock.Mock(side_effect=[refused, []]))
+    Path("own.yaml").write_text(SITE + "cluster: {context: production}")
+    assert cli.main(["--profile", "own.yaml", "halt"]) == ExitCode.MISSING_RIGHT
+    told = capsys.readouterr()
+    assert "Faults may still be open in context staging" in told.err
+    assert "no fault is open in context production" in told.out
+
+
+@pytest.mark.parametrize("words", [("profile", "check", "", "--offline"), ("discover", "-n", "..")])
+def test_what_is_no_name_is_refused(apis: Apis, words: tuple[str, ...]) -> None:
+    assert cli.main(words) == ExitCode.USAGE

@@ -47,17 +47,19 @@ def refused(content: str | bytes) -> str:
     return str(refusal.value)
 
 
-@pytest.mark.parametrize("word", ['"no"', "no", "No.", "false", "'off'", "yes", "true", "0", '" "', "", "not allowed"])
+@pytest.mark.parametrize("word", ['"no"', "no", "No.", "false", "'off'", "yes", "true", "0", "'0'", '" "', ""])
 def test_a_yes_or_a_no_is_no_reason(word: str) -> None:
     places = [f"allow:\n  {key}: " for key in Allow.model_fields] + [f"lacks:\n  {key}: " for key in Lacks.model_fields]
-    places += [
-        "limits:\n  WB-103:\n    1 %: 5 %\n    reason: ",
-        "expected:\n  WB-103:\n    until: 2030-01-01\n    reason: ",
-    ]
     assert [place for place in places if "takes a reason in words" not in refused(SITE + place + word)] == []
 
 
-@pytest.mark.parametrize("reason", ["No customers here.", "テスト用", ""])
+@pytest.mark.parametrize("words", ["not allowed", "Forbidden", "No, this is production", "no data loss", "n/a"])
+def test_a_denial_switches_no_guard_off_but_says_why_something_is_lacking(words: str) -> None:
+    assert "takes a reason in words" in refused(f"{SITE}allow:\n  data_loss: {words}")
+    assert loaded(f"{SITE}lacks:\n  exec: {words}").lacking("exec") == f"not possible here: {words}"
+
+
+@pytest.mark.parametrize("reason", ["No customers here.", "Data loss is acceptable.", "#4711", "テスト用", ""])
 def test_a_reason_is_taken(reason: str) -> None:
     assert loaded(f'{SITE}allow: {{data_loss: "{reason}"}}').allow.data_loss == reason
 
@@ -117,7 +119,14 @@ def test_a_switch_of_a_system_is_off(word: str) -> None:
 
 
 def test_a_percentage_needs_no_space() -> None:
-    assert loaded(SITE + 'limits: {WB-103: {"1 %": "5%", reason: slow}}').limits["WB-103"].words == {"1 %": "5 %"}
+    assert loaded(SITE + 'limits: {WB-103: {"1%": "5%", reason: n/a}}').limits["WB-103"].words == {"1 %": "5 %"}
+
+
+@pytest.mark.parametrize("text", ["Sale \U0001f600", r"\ud83d\ude00"])
+def test_json_may_escape_any_letter(text: str) -> None:
+    body = yaml.safe_load(SITE)
+    body["web"]["site"]["contains"] = text
+    assert loaded(json.dumps(body)).site.contains == text
 
 
 @pytest.mark.parametrize(
@@ -141,6 +150,17 @@ def test_a_percentage_needs_no_space() -> None:
         (SITE + "    contains:\u00a0Welcome\n", "line 9 has a no-break space"),
         (SITE + "    contains: Sale: today\n", "line 9 has a colon inside of a value"),
         (SITE + "    contains: 2024", "in quotes"),
+        (SITE + "    contains: #1 shop", "contains: it has no value; text that begins with # needs quotes"),
+        (SITE.replace("url: ", "url:"), "line 7 needs an ordinary space after its colon"),
+        (SITE.replace("promises: ", "promises:\u00a0"), "line 1 needs an ordinary space after its colon, not a no"),
+        (f"```yaml\n{SITE}```", "line 1 is a code fence"),
+        (WRITE + "{id}", 'line 13 has {id} without quotes, which YAML reads as a key: write "{id}"'),
+        (SITE + "    write: {path: /n/{id}, read: /n}", "line 9 has {id} inside of brackets"),
+        (SITE + 'limits: {WB-103: {"1 %": , reason: slow}}', '"1 %" needs the words that hold here'),
+        (SITE + 'limits: {WB-103: {"": a, reason: slow}}', 'no sentence says ""'),
+        (SITE.replace("namespace: site", "namespace: Site"), "'Site' is no name of a namespace"),
+        (SITE.replace("namespace: site", 'namespace: "${NS}"'), "replaced only if the key `variables` names it"),
+        (STORE + "    patroni: {scope: ..}", "patroni.scope: "),
         (SITE + "    contains: !Ref a", "line 9 has a tag"),
         (SITE + "    contains: {{ .Values.a }}", "line 9 has brackets where a key belongs"),
         (SITE + "    contains: \x1b", "line 9 has the control character U+001B"),
@@ -188,6 +208,7 @@ BEYOND = {
     ),
     "chain": ("a0: &a0 [1]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}]\n" for n in range(99)), "50 levels"),
     "long aliases": (f"a: &a {'x' * 100_000}\nb: [{'*a,' * 1000}]", "1 MB, with aliases"),
+    "variables": (f"variables: {{A: {'x' * 500_000}}}\nb: {'${A}' * 100_000}", "limit of 1 MB"),
     "levels": ("a: " + "[" * 100_000 + "]" * 100_000, "50 levels"),
     "size": ("# comment\n" * 200_000, "1 MB"),
     "entries": (entries(30_000), "100,000 keys"),
