@@ -6,17 +6,23 @@ import re
 from datetime import date
 from typing import Any
 
-from pydantic import Field, model_validator
+from pydantic import Field, field_validator, model_validator
 
 from support.profiles.section import Section
+from support.profiles.values import consent, reason
 
 _TIME = re.compile(r"\d+ (millisecond|second|minute)s?")  # as the features write one
+
+
+def spaced(words: str) -> str:
+    """With a space before the percent sign, as the features write it."""
+    return re.sub(r"(?<=\d)\s?%", " %", words)
 
 
 class ChangedLimit(Section):
     """A business limit that the owner of this platform has changed, in the words of the sentence that promises it."""
 
-    words: dict[str, str] = Field(title="<words of the promise>")
+    words: dict[str, str] = Field(title="<words of the promise>", min_length=1)
     """the words of the promise -> those that hold here, such as "30 seconds": "60 seconds" """
     reason: str
     """why it is another one here; the report says it"""
@@ -26,8 +32,15 @@ class ChangedLimit(Section):
     def _words_beside_the_reason(cls, given: Any) -> Any:
         if not isinstance(given, dict) or "words" in given:
             return given
+        if empty := [key for key, value in given.items() if key != "reason" and value in ({}, "", None)]:
+            raise ValueError(f'"{empty[0]}" needs the words that hold here after it')
         words = {str(key): str(value) for key, value in given.items() if key != "reason"}
         return {"words": words} | ({"reason": given["reason"]} if "reason" in given else {})
+
+    @field_validator("words")
+    @classmethod
+    def _percent_as_the_features_write_it(cls, words: dict[str, str]) -> dict[str, str]:
+        return {spaced(old): spaced(new) for old, new in words.items()}
 
     @model_validator(mode="after")
     def _a_time_stays_a_time(self) -> ChangedLimit:
@@ -43,6 +56,13 @@ class KnownDefect(Section):
     """what is broken"""
     until: date
     """the day by which it will be mended; afterwards nothing is said of it any more"""
+
+    @field_validator("until", mode="before")
+    @classmethod
+    def _a_number_is_no_day(cls, given: Any) -> Any:
+        if isinstance(given, int | float) or re.fullmatch(r"[-+]?[\d.]+", str(given)):  # else seconds since 1970
+            raise ValueError("write a day as 2027-03-31")
+        return given
 
 
 class Lacks(Section):
@@ -61,9 +81,13 @@ class Lacks(Section):
     destructive: str = ""
     """why neither the last instance of a workload nor a machine may be taken away"""
 
+    _are_reasons = field_validator("*", mode="before")(reason)
+
 
 class Allow(Section):
     """What is refused everywhere else, because somebody's data could be lost by it; with the reason why not here."""
 
     data_loss: str = ""
     """why a leader may be stopped although writes can be lost with it that were confirmed"""
+
+    _are_consents = field_validator("*", mode="before")(consent)
