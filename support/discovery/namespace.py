@@ -17,9 +17,10 @@ T = TypeVar("T")
 
 # Ten seconds are promised for a look; starting, signing in and writing take four of them on a slow machine.
 WITHIN_S = 6.0
+PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication, which CloudNativePG manages
 _KINDS = (
     *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
-    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "clusters"),
+    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "clusters", PUBLICATIONS),
 )
 _ENTRANCE, _CLASSES = "entrance", "ingressclasses"
 _OPERATED = "cnpg.io/cluster"  # the label of the pods of such a cluster
@@ -55,7 +56,7 @@ def read(cluster: Cluster, name: str) -> Namespace:
         for kind, error in answers.items()
         # A kind that the cluster does not know has no objects; but who may not look at one is not told so.
         if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
-        if kind != "clusters" or operated
+        if kind not in ("clusters", PUBLICATIONS) or operated
     ]
     return Namespace(name, found, unread, any(map(is_entrance, controllers)), controllers, classes)
 

@@ -11,7 +11,7 @@ from support.cluster import Json
 from support.components.installation import Clients
 from support.components.postgres import cnpg
 from support.components.postgres.settings import MODE, failover_settings
-from support.discovery.namespace import Namespace
+from support.discovery.namespace import PUBLICATIONS, Namespace
 from support.discovery.workload import COPYING, Endangered, Found, Workload, is_role, port_of
 from support.profiles import model
 
@@ -25,7 +25,6 @@ _ENDANGERED = Endangered(
 _TAKEOVER_S = 30.0  # seconds that PG-103 promises
 _ASYNCHRONOUS = "copies are asynchronous: confirmed writes can be lost in a failover (PG-104)"
 _PAUSED = "automatic failover is paused: nobody takes over (PG-102, PG-103, PG-106)"
-PUBLICATIONS = "postgresql.cnpg.io/v1/publications"
 _OWN_DATABASE = "holdfast"  # proposed where the application's is published
 _UNPUBLISHED = "no publication of its database may take in new tables"
 _PUBLISHES = re.compile(r"FOR\s+ALL\s+TABLES|TABLES\s+IN\s+SCHEMA", re.IGNORECASE)

@@ -208,7 +208,7 @@ class _Delivery:
             return "runs images of another build"
         due = partial(secret_values.certificates_due, self.system.secrets)
         if STAMP in present and due({}) and due(self._present_secrets()):  # most systems have none
-            return "lacks a certificate that is valid for a day or more"
+            return "lacks a certificate that is valid for long enough"
         if not self.broken and MARK in present:
             return f"carries the sabotage {present[MARK]}, whose proof was interrupted"
         return ""

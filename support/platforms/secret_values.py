@@ -31,7 +31,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 SIGNING_KEY_LENGTH = 64
 _BYTES = 32  # of every random secret: 256 bits
 _DAYS = 30  # that certificates last, unless a leaf says otherwise
-_SOON = timedelta(days=1)  # a certificate that ends within this time is replaced: a long run does not outlive it
+_SOON = timedelta(days=15)  # a certificate that ends within this time is replaced: WB-110 demands 14 days
 _EARLIER = timedelta(days=1)  # certificates are valid since then: no clock of a machine is too slow for them
 _USES = {"server": ExtendedKeyUsageOID.SERVER_AUTH, "client": ExtendedKeyUsageOID.CLIENT_AUTH}
 Values = dict[str, dict[str, str]]  # name of a Secret -> key -> value
@@ -82,7 +82,7 @@ def missing(wanted: Mapping[str, Any], present: Values, namespace: str) -> Value
 
 
 def certificates_due(wanted: Mapping[str, Any], present: Values) -> bool:
-    """Whether a certificate is missing or ends within a day; one that was made to end by then may."""
+    """Whether a certificate is missing or ends soon; one that was made to end by then may."""
     for name, keys in wanted.items():
         there = present.get(name, {})
         for key, how in keys.items():

@@ -20,7 +20,7 @@ from support.profiles import Profile
 
 _TABLE = Path(__file__).with_name("rights.yaml")
 ALWAYS = "look"
-_WELCOME = "metrics"  # always granted, and demanded only where a scenario needs it
+_WELCOME = ("metrics", "causes")  # always granted, and demanded only where a scenario needs it
 # Tags of scenarios -> the use of the table that they need beyond it.
 _USES = {
     "disruptive": "faults",
@@ -115,7 +115,7 @@ def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "") ->
 
 def _granted(chosen: Iterable[str]) -> list[str]:
     """With the uses that no run demands before it begins."""
-    found = [*chosen, _WELCOME]
+    found = [*chosen, *_WELCOME]
     return [*found, "crashes"] if "faults" in found else found
 
 
@@ -133,6 +133,7 @@ def _places(profile: Profile) -> dict[str, str | None]:
     databases = profile.postgres.values()
     places |= {key: home for key in ("backup", "cnpg") if any(getattr(one, key) for one in databases)}
     places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
+    places |= {"web_anywhere": None} if profile.web else {}
     places |= {"clusters": None} if profile.own.get("clusters") else {}
     for site in profile.web.values():
         if not (site.address or site.service):

@@ -2,8 +2,8 @@
 # begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
 # Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's;
 # `web`, `quota`, `backup` and `cnpg` are `system` again, for a profile that has such a section; `pull_secret` and
-# `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `clusters` is `cluster` again, for
-# a system that is given namespaces as its clusters.
+# `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `web_anywhere` and `clusters` are
+# `cluster` again, for a website and for a system that is given namespaces as its clusters.
 
 look:  # every run: read the system, ask it from inside, bring the observer
   cluster:
@@ -36,6 +36,10 @@ look:  # every run: read the system, ask it from inside, bring the observer
 metrics:  # scenarios tagged @needs.metrics; without it the report of all others does not say what the system used
   system:
     list: [podmetrics]
+
+causes:  # never demanded: without it an IngressClass that no controller serves is only suspected
+  web_anywhere:
+    list: [ingressclasses]
 
 faults:  # scenarios tagged @disruptive or @destructive
   system:

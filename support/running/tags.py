@@ -62,6 +62,7 @@ _PLATFORM_NEEDS = {
     "needs.growth": "a website that an autoscaler sizes",
     "needs.postgres.failover": "a database that somebody fails over",
     "needs.web.write": "a website of which the profile says how customers have something confirmed",
+    "needs.web.https_address": "a website whose url begins with https://",
     "needs.cluster_for_itself": "nobody else on the cluster",
 }
 

@@ -94,7 +94,7 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    of_the_shop = [use for use in rights.uses() if use not in ("clusters", "crashes")]
+    of_the_shop = [use for use in rights.uses() if use not in ("clusters", "crashes", "causes")]
     assert rights.uses_promised(PROFILE) == of_the_shop
     models = load_profile("bud-stack")
     assert rights.uses_promised(models) == ["look", "faults", "clusters"]

@@ -7,8 +7,7 @@ from typing import Any
 
 import pytest
 
-from support.discovery import namespace
-from support.discovery.postgres import PUBLICATIONS
+from support.discovery.namespace import PUBLICATIONS
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS, QUICK
 from support.tests.discovery.test_discover import profile, seen
@@ -29,7 +28,6 @@ from support.tests.fakes.api_fake import FakeApi
 def test_another_database_than_a_published_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, change: dict[str, Any], database: str
 ) -> None:
-    monkeypatch.setattr(namespace, "_KINDS", (*namespace._KINDS, PUBLICATIONS))
     api = made.under_cnpg()
     spec = {"cluster": {"name": "orders"}, "dbname": "app", "target": {"allTables": True}} | change
     api.put(PUBLICATIONS, "feed", NS, spec=spec)
