@@ -14,7 +14,7 @@ from support import locks
 from support.cli import main
 from support.errors import Refusal
 from support.evidence import places
-from support.platforms import choice, delivery
+from support.platforms import bring_up, choice, delivery
 from support.platforms.sabotage import Sabotage
 from support.running import prove, run
 from support.running.prove import Outcome, judge, judge_harmless, outcomes, runs, variants
@@ -115,6 +115,7 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     for name in ("only_awake", "deliver", "remove"):
         monkeypatch.setattr(delivery, name, note(name))
     monkeypatch.setattr(delivery, "restore_sizes", lambda _: None)
+    monkeypatch.setattr(bring_up, "add", lambda names, *_: found.extend(f"add {name}" for name in names))
     monkeypatch.setattr(choice, "settle", MagicMock())
     monkeypatch.setattr(locks, "cluster_for", lambda *_: nullcontext())
     monkeypatch.setattr(places, "new_run_dir", lambda _: tmp_path)
@@ -150,6 +151,7 @@ def test_when_several_together_are_red_each_is_to_be_tried_alone(
 ) -> None:
     monkeypatch.setattr(prove, "outcomes", lambda _: {"JS-206": Outcome(["passed", "failed"], ["why"])})
     assert prove.prove(["JS-H-12", "JS-H-06"]) == 1
+    assert told.index("add metrics-server") < told.index("deliver"), "a skipped scenario proves nothing"
     said = capsys.readouterr().err
     assert 'holdfast prove JS-H-12 --tags "@JS-206"; holdfast prove JS-H-06 --tags "@JS-206"' in said
     assert not [one for one in told if one.startswith("proof")], "nobody knows which of them it was"
