@@ -42,7 +42,11 @@ def lose_leader(world: World, loss: str) -> Failover:
     """The leading member is killed: restarted in its pod, or replaced."""
     incident = Failover.begin(world)
     incident.once = True
-    return incident.strike(world.installation.database.lost(incident.leader, loss), incident.settings.restart())
+    fault, bar = world.installation.database.lost(incident.leader, loss), incident.settings.restart()
+    incident.traffic.thicken(world.suite.limits.warm_up)
+    incident.strike(fault, bar)
+    incident.traffic.thin_out()
+    return incident
 
 
 def crash(world: World) -> None:

@@ -2,15 +2,41 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
 from support.clients.sql import place_of
 from support.components.installation import Installation
-from support.components.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
+from support.components.traffic import DENSE, DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
 from support.components.workloads.workloads import Pod
+from support.observers.observer import Observer
 from support.observers.plan import DirectProbe, ProbePlan
 
 _RATE = 10.0  # writes per second: new connections, each costs the leader a process
 # Beside other writers, who tell the time more finely. Ten took a seventh of two slow processors, which then were full.
 _BESIDE_RATE = 5.0
+# On one kept connection. With asynchronous commits a crash takes up to the last 200 ms, which ten a second often miss.
+_DENSE_RATE = 100.0
+_DENSE_FIRST = 50  # confirmed before the crash
+
+
+@dataclass(slots=True)
+class Writes(Traffic):
+    """The suite's own writer, and a fast one beside it in the moment of a crash."""
+
+    observer: Observer = field(kw_only=True)
+    probe: DirectProbe = field(kw_only=True)
+
+    def thicken(self, within: float) -> None:
+        """See Traffic."""
+        fast = replace(self.probe, name=DENSE, rate=_DENSE_RATE, kept=True)
+        self.others.append(run := self.observer.start(ProbePlan([fast], LONGEST_S), self.run.node))
+        run.wait_confirmed(_DENSE_FIRST, DENSE, within)
+
+    @property
+    def writers(self) -> Sequence[str]:
+        """See Traffic."""
+        return (DIRECT, MINORITY, DENSE)
 
 
 def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
@@ -32,7 +58,9 @@ def write(system: Installation) -> Traffic:
     probe = direct_probe(system, DIRECT, database.leader_address, ledger, _RATE)
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
-    return Traffic(run, ledger, DIRECT, who="programs", written="writes", members=database)
+    return Writes(
+        run, ledger, DIRECT, who="programs", written="writes", members=database, observer=system.observer, probe=probe
+    )
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:

@@ -17,7 +17,7 @@ from support.waiting import eventually
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 
 LAB = "holdfast-crashes"
-PAUSE = "registry.k8s.io/pause:3.10.2"  # one static program that sleeps
+PAUSE = "localhost/holdfast/pause:3.10.2"  # one static program that sleeps
 # It notes each warning on a volume. PR_SET_DUMPABLE keeps tracers out, as Yama does.
 IDLE_SERVER = """
 import ctypes, signal, socket
