@@ -1,4 +1,7 @@
-"""Commands that need only one of the two, a sound profile or a cluster: `profile check`, a dry run, and `halt`."""
+"""Commands that need only one of the two, a sound profile or a cluster: `profile check`, a dry run, and `halt`.
+
+What talks to a cluster is imported late: that takes longer than refusing a file.
+"""
 
 from __future__ import annotations
 
@@ -7,11 +10,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from support.catalogue import promises
-from support.cluster.errors import ApiError, Forbidden
-from support.cluster.kubeconfig import NoKubeconfig
 from support.errors import ExitCode, Refusal
-from support.platforms import choice
-from support.platforms.existing import EXISTING
 from support.profiles import load_profile, profile_names
 from support.profiles.files import file_of
 from support.profiles.salvage import contexts_in
@@ -40,6 +39,9 @@ def check(say: Say, *, offline: bool) -> int:
     if offline:
         say("It was not compared with a cluster (--offline).")
         return ExitCode.OK
+    from support.cluster.kubeconfig import NoKubeconfig
+    from support.platforms import choice
+
     named = os.environ.get("HOLDFAST_KUBECONFIG")
     try:
         where = choice.settle(say)
@@ -62,6 +64,8 @@ def check(say: Say, *, offline: bool) -> int:
 
 def halt(say: Say, remark: Say) -> int:
     """Ends all faults in the cluster of each chosen profile; a profile or a catalogue may have any mistake."""
+    from support.platforms.existing import EXISTING
+
     contexts = [context for name in profile_names() for context in _contexts_of(name, remark)]
     os.environ.pop(_PROFILE, None)
     if os.environ.get(_CONTEXT) or os.environ.get("HOLDFAST_PLATFORM", "") not in ("", EXISTING):
@@ -95,9 +99,11 @@ def _contexts_of(name: str, remark: Say) -> list[str]:
 
 
 def _halt_in(context: str, say: Say, remark: Say) -> None:
+    from support.cluster.errors import ApiError, Forbidden
     from support.faults import lease
     from support.faults.halt import halt as mend
     from support.observers import strangers
+    from support.platforms import choice
 
     if context:
         os.environ[_CONTEXT] = context
