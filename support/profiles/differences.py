@@ -11,7 +11,9 @@ from pydantic import Field, field_validator, model_validator
 from support.profiles.section import Section
 from support.profiles.values import consent, reason
 
-_TIME = re.compile(r"\d+ (millisecond|second|minute)s?")  # as the features write one
+TIME = re.compile(
+    r"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:millisecond|second|minute|hour)s?"
+)  # as the features write one
 
 
 def spaced(words: str) -> str:
@@ -44,7 +46,7 @@ class ChangedLimit(Section):
 
     @model_validator(mode="after")
     def _a_time_stays_a_time(self) -> ChangedLimit:
-        if wrong := [new for old, new in self.words.items() if _TIME.fullmatch(old) and not _TIME.fullmatch(new)]:
+        if wrong := [new for old, new in self.words.items() if TIME.fullmatch(old) and not TIME.fullmatch(new)]:
             raise ValueError(f'{", ".join(map(repr, wrong))} is no time: write "60 seconds" or "2 minutes"')
         return self
 

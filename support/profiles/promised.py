@@ -7,12 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from support.catalogue import promises
-from support.profiles.differences import ChangedLimit, spaced
+from support.profiles.differences import TIME, ChangedLimit, spaced
 from support.profiles.names import words_at
 
 # The amounts that sentences have, as their steps read them.
 _AMOUNTS = {
-    "<time>": r"[1-9]\d* (?:millisecond|second|minute)s?",
+    "<time>": TIME.pattern,
     "<percent>": r"(?:100|\d{1,2}(?:\.\d+)?) %",
     "<money>": r"\d+\.\d\d",
     "<count>": r"\d+",

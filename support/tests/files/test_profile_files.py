@@ -122,6 +122,12 @@ def test_a_percentage_needs_no_space() -> None:
     assert loaded(SITE + 'limits: {WB-103: {"1%": "5%", reason: n/a}}').limits["WB-103"].words == {"1 %": "5 %"}
 
 
+def test_a_time_may_have_a_fraction_but_not_be_zero() -> None:
+    limit = SITE + "limits: {WB-103: {1 second: %s, reason: slow}}"
+    assert loaded(limit % "1.5 seconds").limits["WB-103"].words == {"1 second": "1.5 seconds"}
+    assert "is no time" in refused(limit % "0 seconds")
+
+
 @pytest.mark.parametrize("text", ["Sale \U0001f600", r"\ud83d\ude00"])
 def test_json_may_escape_any_letter(text: str) -> None:
     body = yaml.safe_load(SITE)
