@@ -2,15 +2,24 @@
 
 from __future__ import annotations
 
+import codecs
 import contextlib
 import io
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from behave.parser import ParserError, parse_feature
+from behave.parser import Parser, ParserError, State
 
 from support.paths import project_dir
+
+_MARKS = (
+    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
+    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "utf-16"),
+)
+# The first word of a line between what cannot be seen: a tab, a no-break space, a character without width.
+_KEYWORD = re.compile(r"^(\s*)[\u200b\u2060\ufeff]*([^\s|]+)\s+")
 
 
 class Unreadable(Exception):
@@ -23,13 +32,51 @@ class Unreadable(Exception):
         self.why = why
 
 
-def read(file: Path) -> Any:
+class Described(str):
+    """A line of a description that knows its number."""
+
+    line: int
+
+
+class _Parser(Parser):  # type: ignore[misc]
+    """behave's own, which also takes any space behind a keyword, and refuses what it would silently cut off."""
+
+    def action(self, line: str) -> None:
+        """Reads the next line."""
+        if self.state != State.MULTILINE_TEXT:
+            line = _KEYWORD.sub(r"\1\2 ", line, count=1)
+            if line.lstrip().startswith("|") and not line.rstrip().endswith("|"):
+                raise Unreadable(Path(self.filename), self.line, 'a row of a table ends with "|"')
+        holder = self.statement or self.feature
+        before = len(holder.description) if holder else 0
+        super().action(line)
+        if holder and len(holder.description) > before:
+            holder.description[-1] = described = Described(holder.description[-1])
+            described.line = self.line
+
+    def parse(self, text: str, filename: str) -> Any:
+        """The feature, if there is one."""
+        feature = super().parse(text, filename)
+        if self.state == State.MULTILINE_TEXT:
+            raise Unreadable(Path(filename), self.multiline_start, f"{self.multiline_terminator} is never closed")
+        return feature
+
+
+def text_of(file: Path, errors: str = "strict") -> str:
+    """The text of a file in UTF-8, or in what its byte order mark says."""
+    data = file.read_bytes()
+    return data.decode(next((name for marks, name in _MARKS if data.startswith(marks)), "utf-8-sig"), errors)
+
+
+def read(file: Path, language: str | None = None) -> Any:
     """The feature in a file, None when the file is empty. Raises Unreadable."""
     text = ""
     try:
-        text = file.read_bytes().decode()
+        text = text_of(file)
+        if "\0" in text:  # UTF-16 without its mark
+            raise Unreadable(file, 1, "it is not UTF-8")
         with contextlib.redirect_stdout(io.StringIO()):  # behave prints a line of its own about a malformed table
-            return parse_feature(text, filename=str(file))
+            return _Parser(language).parse(text, str(file))
     except ParserError as error:
         line = error.line or 1
         words = "".join(text.splitlines()[line - 1 : line]).strip()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import os
 import signal
@@ -16,12 +17,14 @@ from support.cleaning import raise_first
 from support.cluster import ApiError, Cluster, NotFound
 from support.components.configuration.drift import arrangement, surroundings
 from support.components.diagnosis import faults_of_others, known_causes, logged_errors
-from support.components.fault_injection import fault_lasts, restarted_in_vain
+from support.components.fault_injection import Injector, fault_lasts, restarted_in_vain
 from support.equipment import install_observer, open_fault_desk, source_of_pods
 from support.errors import ExitCode, Refusal
 from support.evidence.attach import attach_all, attach_text
+from support.evidence.chat import warning
 from support.evidence.diagnostics import collect
 from support.evidence.formatter import also_checked, contradiction, expect_red, explain
+from support.evidence.outages import attach_observed
 from support.evidence.places import results_dir
 from support.evidence.report import write_environment
 from support.interrupts import put_off, raised
@@ -42,6 +45,7 @@ from support.running.tags import needs, promise_ids, waived
 from support.settings import Settings, settings_from
 from support.suite import FaultDesk, Lazy, Suite
 from support.systems.installations import installation_for
+from support.unserved import outages_of
 from support.waiting import Unknown
 from support.world import World
 
@@ -170,6 +174,7 @@ def _finish(world: World, *, failed: bool) -> None:
         _collect(world)
     keep = world.suite.settings.keep
     done = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
+    _tell_outages(world)
     changes = world.suite.cluster.mutations[world.changes_before :]
     if changes:
         attach_text("What the suite changed in the cluster", "\n".join(changes))
@@ -184,6 +189,14 @@ def _finish(world: World, *, failed: bool) -> None:
     raise_first(done)
     if world.contradiction and not failed:
         raise Unknown(world.contradiction)
+
+
+def _tell_outages(world: World) -> None:
+    """For the report's first page. Where nothing was broken on purpose, only if customers were away all the same."""
+    traffic, injector = world.find_traffic(), world.things.find(Injector)
+    found = outages_of(traffic) if traffic else []
+    if (injector and injector.struck) or any(one.least for one in found):
+        attach_observed(found)
 
 
 def stop(suites: Mapping[str, Suite]) -> None:
@@ -226,8 +239,14 @@ def _usable(profile: Profile, cluster: Cluster, platform: Platform, chosen: Sequ
 def _faults(
     cluster: Cluster, profile: Profile, limits: Limits, settings: Settings, platform: Platform
 ) -> Lazy[FaultDesk]:
-    machines = platform.node_faults is not None
-    return Lazy(lambda: open_fault_desk(cluster, profile, limits, settings.run, machines=machines))
+    def opened() -> FaultDesk:
+        desk = open_fault_desk(cluster, profile, limits, settings.run, machines=platform.node_faults is not None)
+        where = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
+        with contextlib.suppress(OSError):  # the desk must reach whoever releases it
+            warning.note(f"Faults begin: run {settings.run} breaks things on purpose {where}. holdfast halt stops it.")
+        return desk
+
+    return Lazy(opened)
 
 
 def refuse_absent_system(cluster: Cluster, profile: Profile, platform: Platform) -> None:

@@ -15,13 +15,14 @@ from itertools import groupby
 from support.catalogue import Promise
 from support.evidence.figures import Answers, Use, Used
 from support.evidence.outages import Failure, Outage
-from support.evidence.verdict import WHOLE_RUN, Judged, Result, Verdict, tally
+from support.evidence.verdict import LINE, WHOLE_RUN, Judged, Result, Verdict, tally
 
 _STYLE = """
 #first,#to-first{display:none}
 #to-first{position:fixed;left:0;bottom:4.5rem;z-index:9;padding:.4rem .8rem;background:#2f6fb5;color:#fff;
 border-radius:0 .4rem .4rem 0;font:14px system-ui,sans-serif;text-decoration:none}
 html:not(.first) #to-first{display:block}html.first #app{visibility:hidden}
+@media screen{html.first,html.first body{overflow:hidden}}
 html.first #first{display:block;position:fixed;inset:0;z-index:10;overflow:auto;background:var(--paper);
 color:var(--ink);font:16px/1.5 system-ui,sans-serif;--paper:#fff;--ink:#22262d;--soft:#667;--line:#d9dde2;
 --good:#2e8b57;--bad:#c9372c;--open:#b7791f;--link:#2563a8}
@@ -93,7 +94,7 @@ def render(
         f"<p>{' · '.join(_LINKS)}</p>",
         _section("What is broken, and why", [_issue(one, promises) for one in issues(verdict, "failed")]),
         _section("What could not be judged, and why", [_issue(one, promises) for one in issues(verdict, "broken")]),
-        _section("How long each failure kept customers waiting", [_waiting(failures)]),
+        _section("How long each failure kept customers waiting", [_waiting(failures, results)]),
         _section("How quickly customers were served", [_served(answers)]),
         _section("What the system used", [_used(used)]),
         _section("Recommendations", [_list(_advice(verdict, failures))]),
@@ -143,7 +144,7 @@ def issues(verdict: Verdict, status: str) -> list[Issue]:
 def _told(message: str, results: Sequence[Result]) -> Issue:
     first, *rest = message.splitlines() or [results[0].name]
     causes = [line for line in rest if line.startswith(("Cause:", "Known:"))] or rest[:1]
-    return Issue(first, [re.sub(r"^Cause: +", "Why: ", line)[:_SHOWN] for line in causes], results)
+    return Issue(first[:LINE], [re.sub(r"^Cause: +", "Why: ", line)[:_SHOWN] for line in causes], results)
 
 
 def _issue(issue: Issue, promises: Mapping[str, Promise]) -> str:
@@ -162,18 +163,18 @@ def _kept_from(result: Result, promises: Mapping[str, Promise]) -> str:
     return "".join(f"<small>Promised ({one}): {_text(promises[one].title)}</small>" for one in known)
 
 
-def _waiting(failures: Sequence[Failure]) -> str:
+def _waiting(failures: Sequence[Failure], results: Sequence[Result]) -> str:
     """The chart: for each failure how long customers waited, beside what was promised."""
+    if not failures and any(one.harmful for one in results):
+        return "<p>Not measured: no customers were observed through a failure in this run.</p>"
     if not failures:
         return "<p>Not measured: nothing was broken on purpose in this run.</p>"
-    longest = max(max(one.outage.most or one.outage.least, one.outage.promised) for one in failures)
+    longest = max(max(one.outage.most or one.outage.least, one.outage.promised or 0) for one in failures) or 1
     rows = []
     for one in failures:
-        seen, style = one.outage, _style(one.outage)
-        bars = [
-            (style, seen.most or seen.least, length_of(seen)),
-            ("promised", seen.promised, f"promised {seen.promised:g} s"),
-        ]
+        seen, style = one.outage, _style(one)
+        bars = [(style, seen.most or seen.least, length_of(seen))]
+        bars += [] if seen.promised is None else [("promised", seen.promised, promise_of(seen))]
         drawn = "".join(
             f'<div class="bar"><i class="{kind}" style="width:{_WIDEST * length / longest:.1f}%"></i>{words}</div>'
             for kind, length, words in bars
@@ -229,7 +230,15 @@ def length_of(seen: Outage) -> str:
     return f"{seen.least:.1f} to {seen.most:.1f} s" if seen.least else f"at most {seen.most:.1f} s"
 
 
-def _style(seen: Outage) -> str:
+def promise_of(seen: Outage) -> str:
+    """How long they may be away, in words."""
+    return "not judged by its length" if seen.promised is None else f"promised {seen.promised:g} s"
+
+
+def _style(failure: Failure) -> str:
+    seen = failure.outage
+    if seen.promised is None:  # then it has the colour of its scenario
+        return {"passed": "good", "failed": "bad"}.get(failure.result.status, "open")
     if seen.least > seen.promised:
         return "bad"
     return "open" if seen.most is None or seen.most > seen.promised else "good"
@@ -242,7 +251,7 @@ def _advice(verdict: Verdict, failures: Sequence[Failure]) -> list[str]:
         seen = one.outage
         if seen.risk:
             advice = f"{seen.risk}. Lower these settings, or the promise is kept only by luck."
-        elif seen.most is not None and _CLOSE * seen.promised < seen.most <= seen.promised:
+        elif seen.most is not None and seen.promised and _CLOSE * seen.promised < seen.most <= seen.promised:
             advice = f"customers wait up to {seen.most:.1f} s. That is close to the {seen.promised:g} s promised."
         else:
             continue

@@ -21,6 +21,7 @@ from allure_behave.formatter import AllureFormatter
 from behave.formatter.base import Formatter
 
 from support.evidence.console import RedactingStream, redact_statement
+from support.evidence.labels import WHOLE
 from support.evidence.listener import HoldfastListener, RedactingLogger, report_globally
 from support.evidence.outcome import BROKEN, Outcome, container_outcome, findings, message_of, tell_error, trace_of
 from support.evidence.places import RUN_DIR_VARIABLE, results_dir
@@ -149,7 +150,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
 
     def report_run_error(self, where: str, error: BaseException) -> None:
         """See the function of the same name."""
-        self._report_run(f"The run as a whole: {where}", Outcome(BROKEN, message_of(error), trace_of(error), error))
+        self._report_run(f"{WHOLE}: {where}", Outcome(BROKEN, message_of(error), trace_of(error), error))
 
     def _report_run(self, name: str, outcome: Outcome) -> None:
         self._reported += 1
@@ -199,7 +200,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
             missed = "A hook of the run failed.\nThe console says which."
         else:
             return
-        self._report_run("The run as a whole", Outcome(BROKEN, missed))
+        self._report_run(WHOLE, Outcome(BROKEN, missed))
 
 
 def _name_of(function: Any) -> str:

@@ -7,6 +7,7 @@ and some names make its files unreadable.
 from __future__ import annotations
 
 import re
+import time
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
@@ -16,8 +17,9 @@ from xml.etree.ElementTree import Element, ElementTree, SubElement, indent
 
 from behave.reporter.base import Reporter
 
+from support.evidence.labels import AROUND, WHOLE
 from support.evidence.places import results_dir
-from support.evidence.redaction import readable
+from support.evidence.redaction import readable, redact
 from support.evidence.verdict import last_told
 
 FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
@@ -52,6 +54,13 @@ def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
     indent(root)
     file.parent.mkdir(parents=True, exist_ok=True)
     ElementTree(root).write(file, encoding="utf-8", xml_declaration=True)
+
+
+def write_trouble(words: str, file: Path) -> None:
+    """Writes the file of a run that has no results: one error with these words."""
+    now = time.time() * 1000
+    told = {"name": WHOLE, "fullName": WHOLE, "titlePath": [AROUND], "start": now, "stop": now, "status": "broken"}
+    write([told | {"statusDetails": {"message": redact(words)}}], file)
 
 
 def _counts(results: Sequence[Mapping[str, Any]]) -> dict[str, str]:

@@ -20,6 +20,7 @@ from support.catalogue import promises
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
 REQUIREMENT_LABEL = "requirement"  # under which a result carries it
 OUTSIDE = "suite"  # what a feature belongs to that lies in no folder of a system
+AROUND, WHOLE = "around the scenarios", "The run as a whole"  # where trouble of no scenario is filed, and its name
 SUBJECT_LABEL = "subject"  # under which a result says of whom it speaks
 # Tags for behave itself, not for readers.
 _HIDDEN = ("fixture.", "use.with_", "not.with_", "active.with_")
@@ -44,10 +45,15 @@ def rule_of(scenario: Any) -> Any | None:
     return above
 
 
+def bare_name_of(scenario: Any) -> str:
+    """The scenario's name without what behave appends to that of a row."""
+    name = str(scenario.name or scenario.keyword)
+    return name.split(_ROW_MARK, 1)[0].rstrip() if scenario._row is not None else name
+
+
 def name_of(scenario: Any) -> str:
     """The scenario's name; rows of an outline that would look alike get their values behind it."""
-    name = str(scenario.name or scenario.keyword).split(_ROW_MARK, 1)[0].rstrip()
-    row = scenario._row
+    name, row = bare_name_of(scenario), scenario._row
     if row is None or "<" in str(scenario.parent.name):
         return name
     return f"{name} ({', '.join(row.cells)})"
@@ -104,8 +110,7 @@ def title_path_of(scenario: Any) -> list[str]:
 
 def full_name_of(scenario: Any) -> str:
     """A name that stays the same from run to run and is unique in the suite, for rows of an outline together."""
-    bare = str(scenario.name or scenario.keyword).split(_ROW_MARK, 1)[0].rstrip()
-    return " / ".join([*title_path_of(scenario), bare])
+    return " / ".join([*title_path_of(scenario), bare_name_of(scenario)])
 
 
 def history_id_of(scenario: Any) -> str:

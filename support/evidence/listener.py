@@ -23,6 +23,7 @@ from attr import asdict
 from support.errors import Refusal
 from support.evidence.attempts import CIRCUMSTANCES, circumstances_of, contradiction, red_results
 from support.evidence.labels import (
+    AROUND,
     REQUIREMENT_LABEL,
     description_html,
     description_of,
@@ -196,7 +197,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
 
     def report_around(self, name: str, outcome: Outcome, feature: Any = None, rule: Any = None) -> None:
         """Writes a result of its own for trouble outside of scenarios, which no scenario's result could show."""
-        path = ["around the scenarios", *(entity.name for entity in (feature, rule) if entity is not None), name]
+        path = [AROUND, *(entity.name for entity in (feature, rule) if entity is not None), name]
         result = TestResult(uuid=uuid4(), start=now(), name=name, fullName=" / ".join(path))
         result.historyId = result.testCaseId = md5(result.fullName)
         filing = [Label(name="epic", value="suite"), Label(name="feature", value="Set-up and clean-up")]

@@ -1,13 +1,15 @@
-"""Reports a scenario whose process has died: nobody else is left to do it."""
+"""Reports a scenario, or a run, whose process has ended without a word: nobody else is left to do it."""
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import allure_commons
 
+from support.evidence.labels import WHOLE
 from support.evidence.listener import HoldfastListener, RedactingLogger
 from support.evidence.outcome import BROKEN, Outcome
 from support.evidence.places import results_dir
@@ -20,5 +22,15 @@ def report_lost(config: Any, scenario: Any, words: str) -> None:
     try:
         listener.start_scenario(scenario)
         listener.close_scenario(scenario, Outcome(BROKEN, words))
+    finally:
+        allure_commons.plugin_manager.unregister(logger)
+
+
+def report_run(config: Any, results: Path, words: str) -> None:
+    """Writes a red result for the run as a whole."""
+    logger = RedactingLogger(results)
+    allure_commons.plugin_manager.register(logger)
+    try:
+        HoldfastListener(config).report_around(WHOLE, Outcome(BROKEN, words))
     finally:
         allure_commons.plugin_manager.unregister(logger)

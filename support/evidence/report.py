@@ -19,6 +19,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 from support.errors import ExitCode, Refusal
+from support.evidence import excerpt
 from support.evidence.places import reports_dir
 from support.evidence.redaction import redact_tree
 from support.locks import alone
@@ -26,9 +27,10 @@ from support.paths import cache_dir
 from support.platforms import toolchain
 from support.progress import Steps
 
-# Seconds. Installing 159 small packages took 10 s, rendering 1 s for 25 scenarios: what needs longer hangs.
+# Seconds. Installing 159 small packages took 10 s, rendering 14 s for 4,500 scenarios: what needs longer hangs.
 _INSTALL_WITHIN = 300.0
-_RENDER_WITHIN = 120.0
+_RENDER_WITHIN = 300.0
+_NPM = "Is the npm registry reachable? "
 
 # Allure's page always asks Google to count its visitors: the loader, and the script that configures it.
 _TRACKER = re.compile(
@@ -38,6 +40,9 @@ _TRACKER = re.compile(
 _FOREIGN = re.compile(
     r"googletagmanager|google-analytics|gtag\(|<(?:script|link|img|iframe)[^>]+(?:src|href)=[\"']?https?:"
 )
+
+# Where the page has the name of the run, which is a user's text: all else from the results is in it as base64.
+_NAMED = re.compile(r'<title>[^<]*</title>|"reportName":"(?:[^"\\]|\\.)*"')
 
 _APPLICATION = '<div id="app"></div>'  # where the renderer's own pages are drawn
 
@@ -57,19 +62,24 @@ def build(results_dir: Path, output: Path, *, run_name: str, history: Path | Non
     renderer = install()
     write_environment(results_dir, {})
     counted = results_dir / ".in-history"
-    with tempfile.TemporaryDirectory(prefix="holdfast-report-") as made:
+    with tempfile.TemporaryDirectory(prefix="holdfast-report-") as folder:
+        shown, made = Path(folder) / "results", Path(folder) / "page"
+        if without := excerpt.copy(results_dir, shown):
+            left_out = f"The report is too large for the evidence of {without} scenarios: it is in {results_dir}"
+            write_environment(shown, {"Evidence": left_out})
+            Steps().say(left_out)
         environment = {
             **os.environ,
             "HOLDFAST_REPORT_NAME": run_name,
-            "HOLDFAST_REPORT_OUTPUT": made,
+            "HOLDFAST_REPORT_OUTPUT": str(made),
             "HOLDFAST_REPORT_HISTORY": str((history or reports_dir() / "history.jsonl").absolute()),
             "HOLDFAST_REPORT_APPEND": "" if counted.exists() else "yes",
         }
         cli = renderer / "node_modules" / "allure" / "cli.js"
-        command = [str(_node()), str(cli), "generate", str(results_dir.absolute()), "--cwd", str(renderer)]
+        command = [str(_node()), str(cli), "generate", str(shown), "--cwd", str(renderer)]
         _run([*command, "--config", str(reports_dir() / "allurerc.mjs")], _RENDER_WITHIN, environment, "The report")
-        page = (Path(made) / "index.html").read_text(encoding="utf-8")
-        page = without_tracker(page.replace(_APPLICATION, f"{_APPLICATION}{first_page}", 1))
+        page = without_tracker((made / "index.html").read_text(encoding="utf-8"))
+        page = page.replace(_APPLICATION, f"{_APPLICATION}{first_page}", 1)
     counted.touch()
     output.parent.mkdir(parents=True, exist_ok=True)
     unfinished = output.with_name(f".{output.name}.tmp")
@@ -84,6 +94,7 @@ def build_run(run_dir: Path, *, run_name: str, first_page: str = "") -> Path:
     The results of a plain `behave` lie in the folder of all reports, and are rendered into the latter only.
     """
     latest = reports_dir() / "latest" / "index.html"
+    latest.unlink(missing_ok=True)  # should this one fail, that of an earlier run must not be taken for it
     if run_dir == reports_dir():
         return build(run_dir / "results", latest, run_name=run_name, first_page=first_page)
     page = build(run_dir / "results", run_dir / "index.html", run_name=run_name, first_page=first_page)
@@ -107,7 +118,7 @@ def _written(results: Path) -> float:
 def without_tracker(page: str) -> str:
     """The page without the renderer's tracker; raises Refusal when anything in it would still ask the network."""
     cleaned = _TRACKER.sub("", page)
-    found = _FOREIGN.search(cleaned)
+    found = _FOREIGN.search(_NAMED.sub("", cleaned))
     if found is not None:
         raise Refusal(
             f"The rendered report would call another host ({found.group(0)[:80]}).",
@@ -164,7 +175,7 @@ def install_into(home: Path, *flags: str) -> None:
     for name in ("package.json", "package-lock.json"):
         shutil.copyfile(reports_dir() / name, home / name)
     npm = [str(_node()), str(_npm()), "ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", *flags]
-    _run([*npm, "--prefix", str(home)], _INSTALL_WITHIN, dict(os.environ), "Installing the report's renderer")
+    _run([*npm, "--prefix", str(home)], _INSTALL_WITHIN, dict(os.environ), "Installing the report's renderer", _NPM)
 
 
 @cache
@@ -178,7 +189,7 @@ def _npm() -> Path:
     return script if script.exists() else Path(shutil.which("npm") or script).resolve()
 
 
-def _run(command: list[str], within: float, environment: dict[str, str], what: str) -> None:
+def _run(command: list[str], within: float, environment: dict[str, str], what: str, hint: str = "") -> None:
     # npm starts further programs by the name "node": ours must be found first.
     environment["PATH"] = f"{_node().parent}{os.pathsep}{environment.get('PATH', '')}"
     try:
@@ -190,6 +201,6 @@ def _run(command: list[str], within: float, environment: dict[str, str], what: s
         lines = [line for line in lines if " - GET " in line][:1] or lines  # npm names the package before its advice
         raise Refusal(
             f"{what} failed: {' '.join(lines[-3:])}",
-            "Is the npm registry reachable? The results are kept; `uv run holdfast report` tries again.",
+            f"{hint}The results are kept; `uv run holdfast report` tries again.",
             ExitCode.BUILD_FAILED,
         )

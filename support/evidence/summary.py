@@ -1,18 +1,21 @@
-"""The result of a run in a few lines of Markdown: for a pull request, and for whoever wants to be told."""
+"""The result of a run in a few lines of Markdown for a pull request, and the way to a chat."""
 
 from __future__ import annotations
 
 import html
+import re
 from collections.abc import Iterable, Sequence
 
 import httpx
 
 from support.evidence.first_page import Issue, headline, issues, length_of
-from support.evidence.outages import Failure
-from support.evidence.redaction import redact
+from support.evidence.outages import Failure, Outage
+from support.evidence.redaction import readable, redact
 from support.evidence.verdict import Verdict
 
 _WITHIN_S = 10.0  # seconds for whoever is told: a run does not wait for a chat
+# Signs that mean something anywhere, an underscore that is not inside a word, and what begins a heading or a list.
+_MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#]|(?<=^\d)[.)](?= )")
 
 
 def post(text: str, address: str) -> str:
@@ -29,23 +32,34 @@ def post(text: str, address: str) -> str:
 
 def summary(verdict: Verdict, failures: Sequence[Failure]) -> str:
     """The verdict, each issue with its cause, and how long every failure kept customers waiting."""
-    lines = [f"**{headline(verdict)}**", "", *(f"{line}." for line in verdict.lines())]
+    lines = [f"**{headline(verdict)}**", "", *(f"{markdown(line)}." for line in verdict.lines())]
     red = [*issues(verdict, "failed"), *issues(verdict, "broken")]
     lines += ["", *(line for one in red for line in _issue(one))] if red else []
     if failures:
-        rows = ((one.what, length_of(one.outage), f"{one.outage.promised:g} s") for one in failures)
+        rows = ((one.what, length_of(one.outage), _promised(one.outage)) for one in failures)
         lines += ["", *_table(("Failure", "Customers waited", "Promised"), rows)]
-    return redact("\n".join(lines) + "\n")
+    return "\n".join(lines) + "\n"
+
+
+def inert(words: str) -> str:
+    """Words in one line, without secrets, that call nobody (@name) and point nowhere (#12, a link in Markdown)."""
+    line = readable(" ".join(redact(words).split()))
+    return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a space without width
+
+
+def _promised(seen: Outage) -> str:
+    return "" if seen.promised is None else f"{seen.promised:g} s"
 
 
 def _issue(issue: Issue) -> list[str]:
-    return [f"- {_text(issue.words)}", *(f"  - {_text(cause)}" for cause in issue.causes)]
+    return [f"- {markdown(issue.words)}", *(f"  - {markdown(cause)}" for cause in issue.causes)]
 
 
 def _table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> list[str]:
     told = [heads, ["---"] * len(heads), *rows]
-    return [f"| {' | '.join(_text(cell).replace('|', '&#124;') for cell in row)} |" for row in told]
+    return [f"| {' | '.join(markdown(cell) for cell in row)} |" for row in told]
 
 
-def _text(words: str) -> str:
-    return html.escape(" ".join(words.split()), quote=False)
+def markdown(words: str) -> str:
+    """Words that GitHub's Markdown shows as they are."""
+    return html.escape(_MARKUP.sub(r"\\\g<0>", inert(words)), quote=False).replace("|", "&#124;")

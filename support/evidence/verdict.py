@@ -28,6 +28,7 @@ STANDINGS = (
     "cannot be tested here",
     "has no test yet",
 )
+LINE = 1000  # characters of one line of a message that summaries show; the result has all of it
 _SEVERAL = {"is": "are", "needs": "need", "has": "have"}
 
 
@@ -45,6 +46,7 @@ class Result:
     quick: bool = False  # whether it belongs to the quick and harmless ones
     start: int = 0  # as `stop`
     uuid: str = ""
+    harmful: bool = False  # whether it is one that breaks something
 
     @property
     def page(self) -> str:
@@ -54,7 +56,7 @@ class Result:
     @property
     def first_line(self) -> str:
         """What the owner reads first."""
-        return next(iter(self.message.splitlines()), "")
+        return next(iter(self.message.splitlines()), "")[:LINE]
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,7 +104,7 @@ class Judged:
     def cause(self) -> str:
         """Behind a red state: the owner's line and the engineer's, of the first red scenario."""
         red = [result for result in self.results if result.status in RED]
-        return " ".join(" ".join(red[0].message.splitlines()[:2]).split()) if red else ""
+        return " ".join(" ".join(red[0].message.splitlines()[:2]).split())[: 2 * LINE] if red else ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -243,4 +245,5 @@ def result_of(told: Mapping[str, Any]) -> Result:
         quick=("tag", "smoke") in labels,
         start=int(told.get("start", 0)),
         uuid=str(told.get("uuid", "")),
+        harmful=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
     )

@@ -9,6 +9,7 @@ from typing import Any
 from support.profiles import Profile
 from support.profiles.differences import ChangedLimit
 from support.profiles.promised import promising, whole_words
+from support.running.reading.spelling import amounts
 
 
 def apply_limits(feature: Any, limits: Mapping[str, ChangedLimit]) -> None:
@@ -23,6 +24,7 @@ def apply_limits(feature: Any, limits: Mapping[str, ChangedLimit]) -> None:
 def _changed(scenario: Any, words: Mapping[str, str]) -> list[str]:
     """What was changed in the sentences of a scenario that promise something, in words."""
     found: list[str] = []
+    words = {spelt: amounts(new) for old, new in words.items() for spelt in (old, amounts(old))}  # as steps are respelt
     for step in promising(scenario):
         found += whole_words(words).findall(step.name)
         step.name = whole_words(words).sub(lambda match: words[match[0]], step.name)

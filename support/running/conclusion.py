@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -9,10 +10,11 @@ from typing import Any
 from support.catalogue import document, promises
 from support.evidence import first_page, places, report
 from support.evidence.catalogue_page import Breakage, Entry, render, write_page
+from support.evidence.chat import messages
 from support.evidence.figures import read_answers, read_use
 from support.evidence.outages import read_failures
 from support.evidence.proofs import read_proofs
-from support.evidence.summary import summary
+from support.evidence.summary import markdown, summary
 from support.evidence.verdict import Judged, Verdict, judge, read_results
 from support.feature_files import features_of
 from support.platforms.sabotage import Sabotage
@@ -75,10 +77,16 @@ def conclude(run_dir: Path) -> Verdict:
     return verdict
 
 
-def summary_of(run_dir: Path) -> str:
-    """The summary that `conclude` has written; empty when it had nothing to judge."""
-    file = run_dir / _SUMMARY
-    return file.read_text(encoding="utf-8") if file.exists() else ""
+def message_of(run_dir: Path) -> str:
+    """What a chat is told of a run; empty when it has no results."""
+    results = run_dir / "results"
+    return messages.outcome(verdict_of(results), read_failures(results)) if any(results.glob("*-result.json")) else ""
+
+
+def without_results(words: str) -> None:
+    """Puts these words in the place of the summary of an earlier run, which would be taken for that of this one."""
+    with contextlib.suppress(OSError):  # the console has said them
+        write_page(places.reports_dir() / "latest" / _SUMMARY, f"{markdown(words)}\n")
 
 
 def build_report(run_dir: Path, verdict: Verdict) -> Path:

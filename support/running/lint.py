@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from support.feature_files import Unreadable, read
+from support.feature_files import Unreadable, read, text_of
 from support.paths import project_dir
 from support.running import sentences
 from support.running.step_lint import check_steps
@@ -104,7 +104,7 @@ class _Check:
     def _header(self) -> Iterator[Finding]:
         if len(self.feature.description) not in _DESCRIPTION_LINES:
             yield self._found(self.feature.line, "say in two to five lines who cares, what is promised, what it costs")
-        if len(self.file.read_text(encoding="utf-8").splitlines()) > _FILE_LINES:
+        if len(text_of(self.file).splitlines()) > _FILE_LINES:
             yield self._found(1, f"is longer than {_FILE_LINES} lines: this is more than one capability")
         if not self.written:
             yield self._found(self.feature.line, "has no scenario")

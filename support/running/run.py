@@ -5,18 +5,20 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Callable, Mapping, Sequence, Set
 from contextlib import suppress
 from pathlib import Path
-
-from behave.configuration import Configuration
+from typing import Any
 
 from support import interrupts, locks, provision
 from support.components.quota.during_run import use_measured
 from support.errors import ExitCode, Refusal
 from support.evidence import junit, places, report
+from support.evidence.attempts import red_results
 from support.evidence.catalogue_page import write_page
+from support.evidence.chat import messages, warning
 from support.evidence.labels import system_of
+from support.evidence.lost import report_run
 from support.evidence.summary import post
 from support.evidence.verdict import Verdict, last_told
 from support.feature_files import features_of, unreadable
@@ -27,7 +29,7 @@ from support.profiles import USUAL, Profile, load_profile
 from support.progress import Steps
 from support.running import again, conclusion
 from support.running.order import SEED_VARIABLE, chosen_tags
-from support.running.tags import spelt_out
+from support.running.reading import selection
 from support.settings import settings_from
 
 _PARALLEL = "support.running.parallel:ParallelRunner"
@@ -49,14 +51,31 @@ def test(
     `notify`, if any, is told the outcome, also of a run that cannot begin. `in_cluster`: behave runs as a Job there.
     """
     steps = Steps()
+
+    def tell(words: str) -> None:
+        _notify(notify, messages.text(words), steps)
+
+    config = None
     try:
-        code, run_dir = _test(arguments, nodes, jobs, seed, steps, failed=failed, in_cluster=in_cluster)
+        words = selection.checked(arguments)
+        config = selection.settings_of(words)
+        selection.refuse_mistakes(words)
+        code, run_dir = _test(words, nodes, jobs, seed, steps, tell, failed=failed, in_cluster=in_cluster)
     except Refusal as refusal:
-        _notify(notify, f"The tests could not begin: {refusal}", steps)
+        tell(_without_results(f"The tests could not begin: {refusal}", config))
         raise
-    summary = conclusion.summary_of(run_dir)
-    _notify(notify, summary or f"Nothing was checked: the tests ended with exit code {code}.", steps)
-    return code
+    if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
+        tell(_without_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
+        return code
+    trouble = ""
+    try:
+        return _conclude(run_dir, code, config, steps)
+    except Refusal as refusal:
+        trouble = f"\n\n{messages.text(f'There is no report. {refusal}')}"
+        raise
+    finally:
+        if notify:
+            _notify(notify, conclusion.message_of(run_dir) + trouble, steps)
 
 
 test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
@@ -68,6 +87,7 @@ def _test(
     jobs: int | None,
     seed: int | None,
     steps: Steps,
+    tell: Callable[[str], object],
     *,
     failed: bool,
     in_cluster: bool,
@@ -88,11 +108,21 @@ def _test(
         profiles = choice.settle_profiles(where)
         jobs = jobs or min(profile.jobs for profile in profiles.values())
         words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *again.ARGUMENTS[: 2 * failed], *arguments]
-        with use_measured(run_dir, where.connect, profiles):
+        with use_measured(run_dir, where.connect, profiles), warning.passed_on(run_dir / "results", tell):
             code = _behave_in_cluster(words, environment, where, steps) if in_cluster else behave(words, environment)
-    if any((run_dir / "results").glob("*-result.json")):  # a refused run has none
-        code = _conclude(run_dir, code, steps)
     return code, run_dir
+
+
+def _without_results(words: str, config: Any) -> str:
+    """Leaves these words where CI would find the outcome of an earlier run, and returns them."""
+    conclusion.without_results(words)
+    if config and config.junit:
+        junit.write_trouble(words, _junit_file(config))
+    return words
+
+
+def _junit_file(config: Any) -> Path:
+    return project_dir() / str(config.junit_directory) / junit.FILE
 
 
 def _install_renderer() -> None:
@@ -112,7 +142,7 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
 
     INTERRUPTED when the run was stopped by a signal; behave has cleaned up then.
     """
-    command = [sys.executable, "-m", "behave", *arguments]
+    command = [sys.executable, "-m", "behave", *selection.checked(arguments)]
     variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid()), locks.HELD_VARIABLE: "1"}
     process = subprocess.Popen(command, cwd=project_dir(), env=variables, process_group=0)
     code, interrupted = interrupts.wait_for(process)
@@ -124,11 +154,7 @@ def _behave_in_cluster(
 ) -> int:
     from support.in_cluster import run  # few need it
 
-    code, config = run.behave(arguments, environment, where, steps), spelt_out(Configuration([*arguments]))
-    if config.junit:
-        results = Path(environment[places.RUN_DIR_VARIABLE]) / "results"
-        junit.write(last_told(results), project_dir() / config.junit_directory / junit.FILE)
-    return code
+    return run.behave(arguments, environment, where, steps)
 
 
 def report_again() -> int:
@@ -149,21 +175,28 @@ def show_catalogue() -> int:
     return ExitCode.OK
 
 
-def _conclude(run_dir: Path, code: int, steps: Steps) -> int:
-    """Verdict, page and report of a finished run; the exit code, which is never greener than the results."""
+def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
+    """Verdict, JUnit, page and report of a finished run, and its exit code: all are green, or none is."""
+    results = run_dir / "results"
+    verdict = conclusion.verdict_of(results)
+    if code == ExitCode.OK and not verdict.green:
+        steps.say(f"behave ended with 0, but the results say otherwise: {verdict.complaint}")
+        code = ExitCode.PROMISE_BROKEN
+    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not red_results(results):
+        why = "The console says why." if verdict.checked else "No scenario with the id of a promise was run."
+        report_run(config, results, f"The run did not end well: its exit code is {code}.\n{why}")
+    if config.junit:
+        junit.write(last_told(results), _junit_file(config))
     verdict = conclusion.conclude(run_dir)
     with steps.step("building the report", usually_s=3):
         built = conclusion.build_report(run_dir, verdict)
     _tell(verdict, built, steps)
-    if code == ExitCode.OK and not verdict.green:
-        steps.say(f"behave ended with 0, but the results say otherwise: {verdict.complaint}")
-        return ExitCode.PROMISE_BROKEN
     return code
 
 
 def _folders(arguments: Sequence[str]) -> set[str]:
     """The folders of the features of which behave will choose scenarios with these arguments."""
-    config = spelt_out(Configuration([*arguments]))
+    config = selection.settings_of(arguments)
     return {system_of(str(file)) for file, feature in features_of() if chosen_tags([feature], config)}
 
 

@@ -6,27 +6,36 @@ import re
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
+from behave import parser
 from behave.reporter.junit import JUnitReporter
 from behave.reporter.summary import SummaryReporter
 from behave.runner import Runner, the_step_registry
 
 from support.errors import ExitCode, Refusal
+from support.evidence import junit
 from support.evidence.console import print_anything
-from support.evidence.junit import JUnit
-from support.feature_files import Unreadable, read
+from support.feature_files import read
 from support.interrupts import end_with_caller
 from support.limits import Limits
 from support.paths import project_dir
 from support.platforms import choice
 from support.running.again import leave_out
 from support.running.order import is_chosen
+from support.running.reading import mistakes, selection
+from support.running.reading.spelling import respell
 from support.running.subjects import subject_of
 from support.running.tags import refuse_unknown, refuse_unknown_tags, spelt_out, tags_in
 from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
+
+# behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
+parser.parse_file = lambda filename, language=None: read(Path(filename), language)
+
+_PUT_OFF = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
+_UNKNOWN = "a sentence does not exist."
 
 
 class TimedSummary(SummaryReporter):  # type: ignore[misc]
@@ -46,7 +55,7 @@ class TimedSummary(SummaryReporter):  # type: ignore[misc]
         """behave adds the length of each feature here."""
 
 
-_OURS = {JUnitReporter: JUnit, SummaryReporter: TimedSummary}  # in the place of behave's own reporters
+_OURS = {JUnitReporter: junit.JUnit, SummaryReporter: TimedSummary}  # in the place of behave's own reporters
 
 
 class HoldfastRunner(Runner):  # type: ignore[misc]
@@ -59,23 +68,33 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Whether the run has failed. A refusal ends the program with its sentence and its own exit code."""
         print_anything()
         end_with_caller()
+        self._until_the_end("The run ended before its results were written.\nThe console says why.")
         try:
             failed = bool(super().run())
         except Refusal as refusal:
+            self._until_the_end(f"The tests could not begin: {refusal}")
             sys.stdout.flush()
             sys.stderr.write(f"{refusal}\n")
             raise SystemExit(int(refusal.exit_code)) from refusal
         self._tell_unknown_sentences()
+        if self.config.dry_run and self.undefined_steps and self._is_ours():
+            raise SystemExit(int(ExitCode.USAGE))
         code = ExitCode.PROMISE_BROKEN if self.aborted else exit_code(self.features)
         if failed and code != ExitCode.PROMISE_BROKEN:
             raise SystemExit(int(code))  # behave itself has only 0 and 1 to say
         return failed
+
+    def _until_the_end(self, words: str) -> None:
+        """CI must not find the JUnit file of an earlier run, however this one ends."""
+        if self.config.junit and not self.config.dry_run:
+            junit.write_trouble(words, Path(self.config.junit_directory) / junit.FILE)
 
     def run_with_paths(self) -> bool:
         """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
         if self._is_ours():
             refuse_unknown_tags(self.config.tags or [])
             spelt_out(self.config)
+            self.feature_locations()
             if not self.config.dry_run:
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)
         return bool(super().run_with_paths())
@@ -84,6 +103,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         """Runs these features as they are, or else what the hook `before_features` makes of those that were named."""
         if features is not None:
             return bool(super().run_model(features))
+        selection.choose_as_reported(self.config, self.features)
+        meant = [one for one in self.features if selection.may_be_meant(Path(one.filename), self.config)]
+        mistakes.refuse(mistakes.steps_in_descriptions(meant, the_step_registry))
+        respell(self._chosen(), the_step_registry)
         if self._is_ours():
             for feature in self.features:  # also those that lie outside of the folder of features
                 refuse_unknown(tags_in(feature), feature.filename)
@@ -94,6 +117,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         leave_out(self.features, self.config)
+        if self._is_ours():
+            self._refuse_unknown_sentences()
         reporters = self.config.reporters
         reporters[:] = [_OURS[type(one)](self.config) if type(one) in _OURS else one for one in reporters]
         return self.run_all()
@@ -108,8 +133,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         self.config.reporters[:] = [one for one in self.config.reporters if one not in summaries]
         failed = bool(super().run_model())
         if summaries and not self.undefined_steps:
-            chosen = any(is_chosen(one, self.config) for feature in self.features for one in feature.walk_scenarios())
-            sys.stdout.write("\nAll sentences exist.\n" if chosen else "\nNo scenario was chosen.\n")
+            sys.stdout.write("\nAll sentences exist.\n" if self._chosen() else "\nNo scenario was chosen.\n")
         return failed
 
     def _tell_unknown_sentences(self) -> None:
@@ -137,29 +161,25 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             runner.formatters = formatters
 
     def feature_locations(self) -> list[Any]:
-        """The files to run. One that cannot be read refuses the run, unless nothing in it can have been asked for."""
-        return [location for location in super().feature_locations() if self._is_readable(Path(location.filename))]
+        """The places to run, each file once. Raises Refusal when one that may be meant has mistakes."""
+        return self._locations
 
-    def _is_readable(self, file: Path) -> bool:
-        if self.config.exclude(str(file)):
-            return True  # behave leaves it out
-        try:
-            read(file.absolute())
-        except Unreadable as why:
-            if self._may_be_meant(file):
-                remedy = "Mend it, or name the files or tags to run without it."
-                raise Refusal(str(why), remedy, ExitCode.USAGE) from why
-            sys.stdout.write(f"{why} It is left out: none of the chosen tags is in it.\n")
-            return False
-        return True
+    @cached_property
+    def _locations(self) -> list[Any]:
+        return selection.locations(self.config, sys.stdout.write)
 
-    def _may_be_meant(self, file: Path) -> bool:
-        """Certain is only that a selection without "not" finds nothing where none of its tags stands."""
-        chosen = self.config.tag_expression
-        if re.search(r"\bnot\b", str(self.config.tags)):
-            return True
-        written = set(re.findall(r"@([^\s@]+)", file.read_text(encoding="utf-8", errors="replace")))
-        return bool(chosen.check(written) or chosen.check(written - {"nightly"}))
+    def _chosen(self) -> list[Any]:
+        return [one for feature in self.features for one in feature.walk_scenarios() if is_chosen(one, self.config)]
+
+    def _refuse_unknown_sentences(self) -> None:
+        """Found only when its turn has come, one would cost the faults before it."""
+        promised = (one for one in self._chosen() if not subject_of(one.feature).missing)
+        run = (one for one in promised if not any(map(_PUT_OFF.fullmatch, one.effective_tags)))
+        steps = (step for one in run for step in one.all_steps)
+        self.undefined_steps.extend(step for step in steps if not the_step_registry.find_step_definition(step))
+        if self.undefined_steps:
+            self._tell_unknown_sentences()
+            raise Refusal(f"{self.undefined_steps[0].location}: {_UNKNOWN}", "No scenario was run.", ExitCode.USAGE)
 
 
 def refuse_foreign_start(runner: object, home: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from decimal import Decimal
 from typing import TypeVar
@@ -52,14 +53,14 @@ class Duration(float):
         return self.text
 
 
-_SECONDS = {"millisecond": 0.001, "second": 1, "minute": 60}
+_SECONDS = {"millisecond": 0.001, "second": 1, "minute": 60, "hour": 3600}
 
 
-@parse.with_pattern(r"[1-9]\d* (?:millisecond|second|minute)s?")  # type: ignore[untyped-decorator]
+@parse.with_pattern(rf"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:{'|'.join(_SECONDS)})s?")  # type: ignore[untyped-decorator]
 def _duration(text: str) -> Duration:
-    """Such as 500 milliseconds, 30 seconds or 2 minutes."""
+    """Such as 500 milliseconds, 1.5 seconds, 30 seconds or 2 minutes."""
     number, unit = text.split()
-    return Duration(int(number) * _SECONDS[unit.rstrip("s")], text)
+    return Duration(float(number) * _SECONDS[unit.rstrip("s")], text)
 
 
 @parse.with_pattern(r"\d+")  # type: ignore[untyped-decorator]
@@ -107,7 +108,7 @@ def _reduction(text: str) -> prices.Reduction:
 def _one_of(words: Mapping[str, Meaning]) -> object:
     """A type that knows a closed list of words and gives what each stands for in the profile or the domain."""
 
-    @parse.with_pattern("|".join(sorted(words, key=len, reverse=True)))  # type: ignore[untyped-decorator]
+    @parse.with_pattern("|".join(map(re.escape, sorted(words, key=len, reverse=True))))  # type: ignore[untyped-decorator]
     def convert(text: str) -> Meaning:
         return words[text]
 

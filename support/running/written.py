@@ -14,6 +14,7 @@ from support.errors import ExitCode, Refusal
 from support.evidence.labels import system_of
 from support.feature_files import features_of
 from support.profiles import Profile, known_profiles, load_profile
+from support.profiles.promised import whole_words
 from support.profiles.subject import CALLED, about
 from support.running.order import is_chosen
 from support.running.vocabulary import shipped_and_chosen
@@ -66,7 +67,7 @@ def refuse_foreign_parts(features: Iterable[Any], config: Any, known: StepRegist
             for step in scenario.all_steps:
                 match = known.find_match(step)
                 told = " ".join(str(one.original) for one in match.arguments) if match else ""
-                foreign = [part for part in everywhere - own if re.search(rf"\b{part}\b", _without(own, told))]
+                foreign = [part for part in everywhere - own if whole_words([part]).search(_without(own, told))]
                 if part := max(foreign, key=len, default=""):
                     raise Refusal(
                         f'{step.location}: "{step.name}" speaks of the {part}, which {system} does not have.',

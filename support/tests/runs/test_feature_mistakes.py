@@ -1,0 +1,262 @@
+"""A feature file means what its author sees, or the run is refused: nothing in it is silently left out."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+from behave.matchers import ParseMatcher
+from behave.step_registry import StepRegistry
+
+from support import feature_files
+from support.errors import ExitCode, Refusal
+from support.feature_files import Unreadable, read
+from support.paths import project_dir
+from support.profiles.differences import ChangedLimit
+from support.running import agreed, vocabulary
+from support.running.reading import mistakes, selection
+from support.running.reading.spelling import respell
+
+HEAD = "Feature: Shop\n"
+ONE = "  Scenario: It sells\n    When the shop opens\n    Then it sells\n"
+ROWS = "  Scenario Outline: Rows\n    Then it sells\n    Examples:\n      | n |\n      | 1 |\n      | 2 |\n"
+TYPES = {"Duration": vocabulary._duration, "Percent": vocabulary._percent}
+SENTENCES = {
+    "when": ["the shop opens", 'the shop "{name}" opens'],
+    "then": ["it sells", "it sells within {limit:Duration}", "at most {share:Percent} are turned away"],
+}
+
+
+def known() -> StepRegistry:
+    registry = StepRegistry()
+    for kind, patterns in SENTENCES.items():
+        registry.steps[kind] = [ParseMatcher(lambda _: None, one, kind, TYPES) for one in patterns]
+    return registry
+
+
+def parsed(folder: Path, text: str, encoding: str = "utf-8", name: str = "my") -> Any:
+    (file := folder / f"{name}.feature").write_bytes(text.encode(encoding))
+    return read(file)
+
+
+def found(*features: Any) -> str:
+    return "\n".join([*mistakes.of_form(features), *mistakes.steps_in_descriptions(features, known())])
+
+
+@pytest.mark.parametrize(
+    ("body", "told"),
+    [
+        (ONE + ONE, ':5: the scenario "It sells" has the same name as'),
+        (f"  Rule: a\n{ONE}  Rule: b\n{ONE}", "has the same name as"),
+        (ONE + ONE.replace("It sells", "It  sells"), "has the same name as"),
+        (ROWS + ROWS.replace("1", "3").replace("2", "4"), "has the same name as"),
+        (ROWS.replace("2", "1"), ":7: this row is the same as"),
+        (ONE.replace(" It sells", ""), ":2: this scenario has no name"),
+        ("  Scenario: Nothing\n", ":2: this scenario has no steps"),
+        (ROWS.partition("    Examples")[0], "this outline has no rows"),
+        (ROWS.partition("      | 1")[0], "this outline has no rows"),
+        *(
+            (ONE.replace("When the shop opens", line), f':3: "{line}" is read as description')
+            for line in (
+                "Than pigs fly",
+                "Gven pigs fly",
+                "wehn pigs fly",
+                "When: pigs fly",
+                "Whenn pigs fly",
+                "Adn the shop opens",
+                "Wenn the shop opens",
+                "Give the shop opens",
+                "- the shop opens",
+                "the shop opens",
+                "Whenthe shop opens",
+            )
+        ),
+        (f"  Background:\n    Gievn pigs fly\n{ONE}", ':3: "Gievn pigs fly" is read as description'),
+        (ONE.replace("Scenario:", "Scenaro:"), 'Write "Scenario:"'),
+        (ONE.replace("Scenario:", "scenario :"), 'Write "Scenario:"'),
+        (ONE.replace("Scenario:", "Scenario"), ':3: "When the shop opens" is read as description'),
+        (f"  Backgroud:\n    Given pigs fly\n{ONE}", 'Write "Background:"'),
+    ],
+)
+def test_what_would_be_green_without_a_check_is_a_mistake(tmp_path: Path, body: str, told: str) -> None:
+    assert told in found(parsed(tmp_path, HEAD + body))
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        ONE + ROWS,
+        "  @wip\n  Scenario: Later\n",
+        f"  When the shop is closed, nobody buys.\n  Then nobody earns.\n{ONE}",
+        ONE.replace("    When", "    The owner earns more\n    than before.\n    They say so.\n    When"),
+    ],
+)
+def test_prose_and_work_in_progress_are_no_mistakes(tmp_path: Path, body: str) -> None:
+    assert found(parsed(tmp_path, HEAD + body)) == ""
+
+
+def test_twins_are_found_in_two_files_of_one_feature_and_keywords_in_any_language(tmp_path: Path) -> None:
+    first = parsed(tmp_path, HEAD + ONE)
+    assert "has the same name" in found(first, parsed(tmp_path, HEAD + ONE, name="copy"))
+    assert found(first, parsed(tmp_path, f"Feature: Other\n{ONE}", name="other")) == ""
+    german = "# language: de\nFunktionalität: Laden\n  Szenario: a\n    Angenomen b\n    Dann c\n"
+    assert 'Write "Angenommen"' in found(parsed(tmp_path, german))
+
+
+@pytest.mark.parametrize(
+    ("text", "encoding"),
+    [
+        *((HEAD + ONE, name) for name in ("utf-8-sig", "utf-16", "utf-32")),
+        ("\ufeff# language: en\n" + HEAD + ONE, "utf-16-be"),
+        *((HEAD + ONE.replace("When ", odd), "utf-8") for odd in ("When\u00a0", "When\t", "\u200bWhen ")),
+    ],
+)
+def test_what_cannot_be_seen_changes_nothing(tmp_path: Path, text: str, encoding: str) -> None:
+    (scenario,) = parsed(tmp_path, text, encoding).scenarios
+    assert [step.name for step in scenario.steps] == ["the shop opens", "it sells"]
+
+
+@pytest.mark.parametrize(
+    ("text", "encoding", "why"),
+    [
+        (f'{HEAD}{ONE}    """\n    a text\n    Then it sells\n', "utf-8", ':5 cannot be read: """ is never closed'),
+        (HEAD + ROWS.replace("| 2 |", "| 20"), "utf-8", ":7 cannot be read: a row of a table ends with"),
+        (HEAD + ONE, "utf-16-le", "it is not UTF-8"),
+    ],
+)
+def test_what_behave_would_cut_off_cannot_be_read(tmp_path: Path, text: str, encoding: str, why: str) -> None:
+    with pytest.raises(Unreadable, match=why):
+        parsed(tmp_path, text, encoding)
+
+
+@pytest.mark.parametrize(
+    ("typed", "value"),
+    [
+        ("at most 1% are turned away", 1),
+        ("at most 2.5 percent are turned away", 2.5),
+        ("it sells within 1.5 seconds", 1.5),
+        ("it sells within 0.5 s", 0.5),
+        ("it sells within 30s", 30),
+        ("it sells within 250ms", 0.25),
+        ("it sells within 2 min", 120),
+        ("it sells within 1 hour", 3600),
+        ("It sells  within 30\u00a0Seconds.", 30),
+        ("it sells within 0 seconds", None),
+        ("it sells within 1,5s", None),
+        ("it sells within -5s", None),
+    ],
+)
+def test_a_sentence_is_understood_as_people_type_it_or_stays_unknown(
+    tmp_path: Path, typed: str, value: float | None
+) -> None:
+    (scenario,) = parsed(tmp_path, f"{HEAD}  Scenario: a\n    Then {typed}\n").scenarios
+    respell([scenario], known())
+    match = known().find_match(scenario.steps[0])
+    assert (match.arguments[0].value if match else scenario.steps[0].name) == (value or typed)
+
+
+def test_what_is_in_quotes_stays_as_it_is(tmp_path: Path) -> None:
+    (scenario,) = parsed(tmp_path, f"{HEAD}  Scenario: a\n    When The Shop \u201cGold  5%\u201d opens.\n").scenarios
+    respell([scenario], known())
+    assert scenario.steps[0].name == 'the shop "Gold  5%" opens'
+
+
+@pytest.mark.parametrize("words", ["1%", "1 %"])
+def test_an_agreed_limit_holds_however_the_sentence_spells_it(tmp_path: Path, words: str) -> None:
+    feature = parsed(tmp_path, f"{HEAD}  @WB-103\n  Scenario: a\n    Then at most 1% are turned away\n")
+    respell(feature.scenarios, known())
+    agreed.apply_limits(feature, {"WB-103": ChangedLimit.model_validate({words: "5 %", "reason": "slow"})})
+    assert feature.scenarios[0].steps[0].name == "at most 5 % are turned away"
+
+
+@pytest.mark.parametrize("name", ["api (v2)", "c++ api", "api [eu]", "api (old", "a|b", "a.c"])
+def test_a_name_from_a_profile_is_text_in_a_sentence(name: str) -> None:
+    types = {"Part": vocabulary._one_of({name: "meant", "web": "other"})}
+    matcher = ParseMatcher(lambda _: None, "the {part:Part} has {number:d} instances", "then", types)
+    assert [one.value for one in matcher.check_match(f"the {name} has 2 instances")] == ["meant", 2]
+    assert matcher.check_match("the abc has 2 instances") is None
+
+
+@pytest.mark.parametrize("words", [["--tags", "@smoke and"], ["--tags", "(@smoke"], ["--include", "("], ["no.feature"]])
+def test_a_selection_that_cannot_be_read_is_refused(words: list[str]) -> None:
+    with pytest.raises(Refusal) as refused:
+        selection.refuse_mistakes(selection.checked(words))
+    assert refused.value.exit_code == ExitCode.USAGE
+
+
+@pytest.mark.parametrize(
+    ("words", "chosen"),
+    [
+        (["--name", "Rows (2)"], ["Rows -- @1.2 "]),
+        (["--name=whole (EU"], ["It is whole (EU)"]),
+        (["-n", "whole (EU)"], ["It is whole (EU)"]),
+        (["-nRows (1"], ["Rows -- @1.1 "]),
+        (["--name", "^Ro.s"], ["Rows -- @1.1 ", "Rows -- @1.2 "]),
+    ],
+)
+def test_a_name_chooses_as_the_results_write_it_or_as_a_pattern(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, words: list[str], chosen: list[str]
+) -> None:
+    (tmp_path / "features").mkdir()
+    feature = parsed(tmp_path / "features", HEAD + ROWS + ONE.replace("It sells", "It is whole (EU)"))
+    monkeypatch.setattr(feature_files, "project_dir", lambda: tmp_path)
+    config = selection.settings_of(selection.checked(words))
+    assert [one.name for one in feature.walk_scenarios() if one.should_run_with_name_select(config)] == chosen
+
+
+def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str]:
+    variables = {"HOLDFAST_RUN_DIR": str(folder), "HOLDFAST_KUBECONFIG": str(folder / "none")}
+    command = [sys.executable, "-m", "behave", "--runner=support.running.runner:HoldfastRunner", *words]
+    ended = subprocess.run(
+        command, cwd=cwd or project_dir(), env=os.environ | variables, capture_output=True, text=True
+    )
+    return ended.returncode, ended.stdout + ended.stderr
+
+
+def test_plain_behave_refuses_before_it_asks_for_a_cluster_and_junit_says_so(tmp_path: Path) -> None:
+    parsed(tmp_path, HEAD + ONE + ONE)
+    words = ["--junit", "--junit-directory", str(tmp_path), "features/web", str(tmp_path / "my.feature")]
+    code, told = behave(tmp_path, *words)
+    assert (code, "has the same name" in told) == (ExitCode.USAGE, True), told
+    assert 'errors="1"' in (tmp_path / "TESTS-holdfast.xml").read_text()
+
+
+def test_an_unknown_sentence_is_a_mistake_of_the_feature_and_a_typed_one_is_none(tmp_path: Path) -> None:
+    steps = "    Then at most 1% of customers were turned away.\n    And pigs fly\n"
+    parsed(tmp_path, f"{HEAD}  Scenario: a\n{steps}", "utf-8-sig")
+    code, told = behave(tmp_path, "--dry-run", "features/web", str(tmp_path / "my.feature"))
+    assert code == ExitCode.USAGE, told
+    assert [line.partition(": ")[2] for line in told.splitlines() if "not exist" in line] == [
+        "this sentence does not exist: Then pigs fly"
+    ]
+
+
+@pytest.fixture
+def small(tmp_path: Path) -> Path:
+    (tmp_path / "steps").mkdir()
+    (tmp_path / "steps" / "s.py").write_text("import behave\nbehave.step('it sells')(lambda _: None)\n")
+    return tmp_path
+
+
+def test_a_step_without_its_keyword_refuses_the_run(small: Path) -> None:
+    parsed(small, f"{HEAD}  Scenario: a\n    it sells\n    Then it sells\n")
+    code, told = behave(small, ".", cwd=small)
+    assert (code, 'my.feature:3: "it sells" is read as description' in told) == (ExitCode.USAGE, True), told
+
+
+def test_a_file_that_is_named_twice_runs_once_and_a_row_by_its_name_in_the_results(small: Path) -> None:
+    parsed(small, HEAD + ROWS)
+    parsed(small, f"Feature: Other\n{ROWS}".replace("Rows", "Lines"), name="other")
+    code, told = behave(small, "--name", "Rows (2)", "my.feature", "other.feature", "./my.feature", cwd=small)
+    assert (code, "\n1 scenario passed" in told) == (ExitCode.OK, True), told
+
+
+def test_windows_is_refused_in_a_sentence() -> None:
+    program = "import sys; sys.modules['fcntl'] = None; import support.cli"
+    ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
+    assert ended.returncode == ExitCode.USAGE
+    assert ended.stderr == "holdfast does not run on Windows. Run it in WSL 2, or in a Linux container.\n"
