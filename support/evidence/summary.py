@@ -15,7 +15,7 @@ from support.evidence.verdict import Verdict
 
 _WITHIN_S = 10.0  # seconds for whoever is told: a run does not wait for a chat
 # Signs that mean something anywhere, an underscore that is not inside a word, and what begins a heading or a list.
-_MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#]|(?<=^\d)[.)](?= )")
+_MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#](?=#* )|(?<=^\d)[.)](?= )")
 
 
 def post(text: str, address: str) -> str:

@@ -6,7 +6,7 @@ import re
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator
-from functools import cached_property, partial
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -94,7 +94,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if self._is_ours():
             refuse_unknown_tags(self.config.tags or [])
             spelt_out(self.config)
-            self.feature_locations()
+            selection.locations(self.config, lambda _: None)
             if not self.config.dry_run:
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)
         return bool(super().run_with_paths())
@@ -162,10 +162,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def feature_locations(self) -> list[Any]:
         """The places to run, each file once. Raises Refusal when one that may be meant has mistakes."""
-        return self._locations
-
-    @cached_property
-    def _locations(self) -> list[Any]:
         return selection.locations(self.config, sys.stdout.write)
 
     def _chosen(self) -> list[Any]:

@@ -104,6 +104,16 @@ def test_the_first_page_tells_the_owner_and_leads_to_the_scenarios(page_file: Pa
         page.wait_for("document.body.innerText.includes('What is broken, and why')")
 
 
+def test_the_first_page_has_one_scroll_bar(page_file: Path) -> None:
+    scrolls = "e => e.scrollHeight > e.clientHeight && getComputedStyle(e).overflowY !== 'hidden'"
+    with new_page() as page:
+        page.open(page_file, height=300)
+        page.evaluate("document.querySelector('#app').style.minHeight = '2000px'")  # as with many scenarios
+        assert page.evaluate(f"[...document.querySelectorAll('html, #first')].filter({scrolls}).map(e => e.id)") == [
+            "first"
+        ]
+
+
 STATUSES = ("failed", "broken", "passed", "skipped")
 
 

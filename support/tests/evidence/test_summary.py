@@ -6,12 +6,14 @@ import json
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from typing import ClassVar
 
 import pytest
 
 from support import cli
 from support.errors import ExitCode, Refusal
+from support.evidence import places
 from support.evidence.outages import Failure
 from support.evidence.summary import post, summary
 from support.platforms import choice
@@ -66,11 +68,12 @@ def test_a_chat_is_told_and_no_message_has_its_address(chat: str) -> None:
     assert post("All is well.", "http://127.0.0.1:1/secret") == "ConnectError"
 
 
-def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     def refuse(_: object) -> None:
         raise Refusal("No cluster answers.", "Start one.", ExitCode.NO_PLATFORM)
 
     monkeypatch.setattr(choice, "settle", refuse)
+    monkeypatch.setattr(places, "reports_dir", lambda: tmp_path)
     with pytest.raises(Refusal):
         run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)
     assert Chat.told == ["The tests could not begin: No cluster answers. Start one."]

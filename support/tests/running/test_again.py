@@ -146,4 +146,4 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
     assert attempts == {"always green": 1, "by chance": 2}
     assert ["A ring is missing." in one for one in told] == [True, False]
     (read,) = re.findall(r"cat (\S+) >>", (project_dir() / ".github/workflows/acceptance.yml").read_text())
-    assert (home / read).read_text() == told[-1]
+    assert (home / read).read_text().replace("**", "*").split() == told[-1].split(), "the same in other markup"

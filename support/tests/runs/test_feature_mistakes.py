@@ -20,10 +20,17 @@ from support.profiles.differences import ChangedLimit
 from support.running import agreed, vocabulary
 from support.running.reading import mistakes, selection
 from support.running.reading.spelling import respell
+from support.tests.fakes.small_api import small_api
 
 HEAD = "Feature: Shop\n"
 ONE = "  Scenario: It sells\n    When the shop opens\n    Then it sells\n"
 ROWS = "  Scenario Outline: Rows\n    Then it sells\n    Examples:\n      | n |\n      | 1 |\n      | 2 |\n"
+PROFILE = """
+promises: [web]
+cluster: {namespace: site}
+workloads: {"api (old": {deployment: site, replicas: 2, port: 8080}}
+web: {site: {url: "http://site", workloads: ["api (old"]}}
+"""
 TYPES = {"Duration": vocabulary._duration, "Percent": vocabulary._percent}
 SENTENCES = {
     "when": ["the shop opens", 'the shop "{name}" opens'],
@@ -209,7 +216,7 @@ def test_a_name_chooses_as_the_results_write_it_or_as_a_pattern(
 
 
 def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str]:
-    variables = {"HOLDFAST_RUN_DIR": str(folder), "HOLDFAST_KUBECONFIG": str(folder / "none")}
+    variables = {"HOLDFAST_RUN_DIR": str(folder), "HOLDFAST_KUBECONFIG": str(folder / "kubeconfig")}
     command = [sys.executable, "-m", "behave", "--runner=support.running.runner:HoldfastRunner", *words]
     ended = subprocess.run(
         command, cwd=cwd or project_dir(), env=os.environ | variables, capture_output=True, text=True
@@ -233,6 +240,20 @@ def test_an_unknown_sentence_is_a_mistake_of_the_feature_and_a_typed_one_is_none
     assert [line.partition(": ")[2] for line in told.splitlines() if "not exist" in line] == [
         "this sentence does not exist: Then pigs fly"
     ]
+
+
+def test_a_run_with_an_unknown_sentence_ends_before_its_first_scenario(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (folder := tmp_path / "features" / "web").mkdir(parents=True)
+    parsed(folder, f"{HEAD}  Scenario: a\n    Then pigs fly\n  @wip\n  Scenario: b\n    Then cows fly\n")
+    (profile := tmp_path / "mine.yaml").write_text(PROFILE)
+    monkeypatch.setenv("HOLDFAST_PROFILE", str(profile))
+    with small_api() as api:
+        api.write_kubeconfig(tmp_path, {"token": "good"})
+        code, told = behave(tmp_path, "features/web", str(folder))
+    assert code == ExitCode.USAGE, told
+    assert [line.rpartition(": ")[2] for line in told.splitlines() if "this sentence does" in line] == ["Then pigs fly"]
 
 
 @pytest.fixture
