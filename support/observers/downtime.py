@@ -115,12 +115,16 @@ def back_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Dow
     """Bounds of the time from a moment, at or after the fault, until the service holds again.
 
     It has certainly lasted until the start of the last failed attempt; it was over at the latest when the first one
-    after that which holds was confirmed. One that failed before the fault spoils the measurement.
+    after that which holds was confirmed. Attempts that hang and then succeed leave a silence, which counts, too.
+    One that failed before the fault spoils the measurement.
     """
     later = [one for one in attempts if one.start >= min(moment.after, fault) or one.end >= moment.after]
     seen = downtime(later, min(moment.after, fault))
     lower = max([0.0, *(outage.last_failed - moment.before for outage in seen.outages)])
-    upper = max([0.0, *(outage.back - moment.after for outage in seen.outages)])
+    good = sorted((one for one in later if one.ok), key=lambda attempt: attempt.end)
+    silences = [after.end - max(before.start, moment.after) for before, after in _neighbours(good, moment.after)]
+    first = [one.end - moment.after for one in good[:1]]
+    upper = max([0.0, *first, *silences, *(outage.back - moment.after for outage in seen.outages)])
     before = sum(not one.ok and one.outcome != "open" and one.end < fault for one in attempts)
     return Downtime(lower, upper if later else _NEVER, seen.outages, before)
 

@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 from pydantic import Field, field_validator, model_validator
 
 from support.profiles.section import Section
+from support.profiles.values import NameOrEmpty
 
 
 class Write(Section):
@@ -43,7 +44,7 @@ class Web(Section):
     """its public address without a path, such as http://shop.example.org; a name without a dot is a Service"""
     address: str = ""
     """where that name leads, such as a load balancer; empty: to a machine of the cluster with a ready entrance"""
-    entrance: str = "projectcontour"
+    entrance: NameOrEmpty = "projectcontour"
     """the namespace of the ingress controller, if it listens on the ports of the machines"""
     page: str = Field(default="/", pattern=r"^/")
     """the page that customers look at, such as /start"""

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from support import interrupts, locks, provision
+from support.cluster import ApiError
 from support.components.quota.during_run import use_measured
 from support.errors import ExitCode, Refusal
 from support.evidence import junit, places, report
@@ -209,8 +210,13 @@ def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
 
 def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.System]:
     """The reference systems and set-ups that promise one of these folders of features."""
-    promising = {name: one.promises for name, one in _profiles(where).items() if folders & set(one.promises)}
-    return systems.among(word for name, promises in promising.items() for word in (name, *promises))
+    promising = {name: one for name, one in _profiles(where).items() if folders & set(one.promises)}
+    named = [word for name, one in promising.items() for word in (name, *one.promises)]
+    namespaces = {one.cluster.namespace for one in promising.values()}
+    if namespaces - {one.namespace for one in systems.among(named)} and where.platform.name != EXISTING:
+        with suppress(Refusal, ApiError):  # a set-up that somebody's own profile describes must not be put to sleep
+            named += [name for name, home in systems.delivered(where.connect()).items() if home in namespaces]
+    return systems.among(named)
 
 
 def _tell_unreadable(steps: Steps) -> None:

@@ -1,12 +1,16 @@
 """What holdfast has not delivered is not scaled, overwritten or removed, also in a namespace named as a set-up's."""
 
+from unittest.mock import MagicMock
+
 import pytest
 
 from support.errors import ExitCode, Refusal
-from support.platforms import delivery, kubectl
+from support.platforms import delivery, kubectl, systems
 from support.platforms.embedded.platform import EmbeddedPlatform
 from support.platforms.systems import LABEL, SETUPS, System
+from support.profiles import load_profile
 from support.progress import Steps
+from support.running import run
 from support.tests.platforms.test_delivery import FakeKubectl
 
 PATRONI = System("patroni", SETUPS)
@@ -39,3 +43,10 @@ def test_a_namespace_is_not_removed_with_a_guest_in_it(asked):
     asked.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
     with pytest.raises(Refusal, match=r"did not deliver: orders\."):
         delivery.remove(PATRONI, EmbeddedPlatform())
+
+
+@pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])
+def test_a_setup_stays_awake_for_a_profile_of_its_namespace(monkeypatch, delivered, awake):
+    monkeypatch.setattr(run, "_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
+    monkeypatch.setattr(systems, "delivered", lambda _: delivered)
+    assert run._needed(MagicMock(), {"postgres"}) == awake

@@ -92,6 +92,12 @@ def test_the_time_from_a_later_moment_lies_between_its_bounds(service: Service, 
         assert service.up - moment <= seen.upper + ROUNDING
 
 
+def test_requests_that_hang_and_then_succeed_count_from_a_later_moment() -> None:
+    starts = [seq / 10 for seq in range(250)]
+    attempts = [Attempt("p", seq, at, at, 14.0 if 3 <= at < 14 else at + 0.01, "ok") for seq, at in enumerate(starts)]
+    assert 9.0 <= back_since(attempts, Moment(5.0, 5.1), FAULT).upper <= 9.2
+
+
 @seeded
 @given(services())
 def test_the_longest_gap_is_the_downtime_but_for_pace_and_slowness(service: Service) -> None:
