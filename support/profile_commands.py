@@ -32,24 +32,19 @@ def check_files(say: Say) -> None:
 
 
 def check(say: Say, *, offline: bool) -> int:
-    """Checks the chosen profiles, and compares them with their cluster where there is one."""
+    """Checks the chosen profiles, and compares them with their cluster unless `offline`."""
     if not profile_names():
         raise Refusal("The name of the profile is empty.", "Give its file or its name.", ExitCode.USAGE)
     check_files(say)
     if offline:
         say("It was not compared with a cluster (--offline).")
         return ExitCode.OK
-    from support.cluster.kubeconfig import NoKubeconfig
     from support.platforms import choice
 
-    named = os.environ.get("HOLDFAST_KUBECONFIG")
     try:
         where = choice.settle(say)
         cluster = where.connect()
-    except Refusal as refusal:
-        if isinstance(refusal, NoKubeconfig) and not named:
-            say(f"It was not compared with a cluster. {refusal.sentence}")
-            return ExitCode.OK
+    except Refusal:
         say("It was not compared with a cluster; --offline checks only the file.")
         raise
     from support.discovery.check import check as compare  # which takes a second to load

@@ -20,10 +20,6 @@ _SWITCHES = ("insecure-skip-tls-verify", "disable-compression", "provideClusterI
 _MOST_BYTES = 10 * yaml_files.MEGABYTE  # some 1,500 clusters with their certificates
 
 
-class NoKubeconfig(Refusal):
-    """None of the files exists."""
-
-
 @dataclass(frozen=True, slots=True)
 class Access:
     """One context with what stands behind it; every path is absolute."""
@@ -50,7 +46,7 @@ class Kubeconfig:
         """
         if not any(file.exists() for file in self.files):
             remedy = "Run `uv run holdfast up` to start a cluster here, or name another file with HOLDFAST_KUBECONFIG."
-            raise NoKubeconfig(f"There is no Kubernetes configuration at {self}.", remedy, ExitCode.NO_PLATFORM)
+            raise Refusal(f"There is no Kubernetes configuration at {self}.", remedy, ExitCode.NO_PLATFORM)
         context = context or self.current
         if context not in self.contexts:
             known = ", ".join(self.contexts) or "none"

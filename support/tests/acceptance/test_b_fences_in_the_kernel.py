@@ -18,7 +18,7 @@ pytestmark = pytest.mark.acceptance
 def seen() -> dict[str, Any]:
     """What the lab found, in namespaces that end with it."""
     apart = ["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child"]
-    command = [*apart, sys.executable, "-m", "support.tests.acceptance.fences_lab"]
+    command = [*apart, sys.executable, "-m", "support.tests.acceptance.fences.lab"]
     done = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == 0, done.stderr
     found: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])

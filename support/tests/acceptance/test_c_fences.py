@@ -17,14 +17,14 @@ import pytest
 from support.cluster import ApiError, Cluster, Json
 from support.platforms.embedded.platform import EmbeddedPlatform
 from support.tests.acceptance.conftest import within
-from support.tests.acceptance.fences_table import PODS, SITUATIONS, A, B, Situation, with_addresses
+from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
 from support.waiting import SYSTEM_CLOCK
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.fences]
 
 EFFECTIVE_S = 2.0  # the promise: so long after a change of policies or labels
 ANSWER_S = 1.0  # seconds for one exchange; it takes 0.01
-_PROGRAM = Path(__file__).with_name("fences_pod.py")
+_PROGRAM = Path(__file__).parent / "fences" / "fences_pod.py"
 _DENY: Json = {
     "apiVersion": "networking.k8s.io/v1",
     "kind": "NetworkPolicy",

@@ -96,7 +96,7 @@ def test_halt_needs_no_catalogue(
 @pytest.mark.parametrize(
     ("words", "code"),
     [
-        ("profile check own.yaml", ExitCode.OK),
+        ("profile check own.yaml", ExitCode.NO_PLATFORM),
         ("--kubeconfig missing profile check own.yaml --offline", ExitCode.OK),
         ("--kubeconfig missing profile check own.yaml", ExitCode.NO_PLATFORM),
         ("test --dry-run --profile own.yaml features/web", ExitCode.OK),

@@ -19,7 +19,7 @@ from typing import Any
 from support.platforms.embedded.fences.machine import Nft
 from support.platforms.embedded.fences.model import Cluster, Pod, Port
 from support.platforms.embedded.fences.table import new_frame, render
-from support.tests.acceptance.fences_table import PODS, SITUATIONS, A, B, Situation, with_addresses
+from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
 
 _PROGRAM = str(Path(__file__).with_name("fences_pod.py"))
 _MACHINES = sorted(set(PODS.values()))

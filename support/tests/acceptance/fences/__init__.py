@@ -1,0 +1,1 @@
+"""The truth table of NetworkPolicies, and what tries it."""
