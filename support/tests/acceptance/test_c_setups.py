@@ -75,3 +75,19 @@ def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: O
     assert states(inside) == states(expected), ran.text
     assert ASYNCHRONOUS in inside.of("PG-104").results[0].message
     assert ran.code == before.code == ExitCode.PROMISE_BROKEN
+
+
+def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> None:
+    def change(setting: str) -> None:
+        psql = ["psql", "--host=/run/postgresql", "--username=postgres", "-c", f"ALTER DATABASE postgres {setting}"]
+        told = run(HOLDFAST, "kubectl", "-n", "databases", "exec", "service/orders-db", "--", *psql)
+        assert told.code == 0, told.text
+
+    assert run(HOLDFAST, "up", "--with", "patroni").code == 0
+    change("SET synchronous_commit = off")
+    try:
+        ran = run(BEHAVE, "--name", "when the leader crashes and then", env={"HOLDFAST_PROFILE": "patroni"})
+    finally:
+        change("RESET synchronous_commit")
+    assert ran.code == ExitCode.PROMISE_BROKEN, ran.text
+    assert "confirmed writes missing after failover" in ran.text, ran.text
