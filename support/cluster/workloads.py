@@ -85,6 +85,14 @@ def claims_of(pod: Json) -> dict[str, str]:
     return {one["name"]: one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one}
 
 
+def mounts_nothing_lasting(pod: Json, container: str) -> bool:
+    """Whether all that a container writes goes with its pod."""
+    fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
+    lasting = {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
+    own = (one for one in pod["spec"]["containers"] if one["name"] == container)
+    return not any(mount["name"] in lasting for one in own for mount in one.get("volumeMounts", []))
+
+
 def not_started(status: Json) -> str:
     """Why a pod with this status has not started; empty when nothing holds it up."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:

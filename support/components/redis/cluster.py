@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
+from support.cluster.workloads import mounts_nothing_lasting
 from support.components.leaders import Leadership
 from support.components.redis import sign_in
 from support.components.redis.view import (
@@ -194,6 +195,9 @@ class Redis(_Answering):
     def _risk(self, pod: Pod) -> str:
         facts = facts_of(self.ask_server(pod, ["INFO", "persistence"])[0])
         if facts.get("aof_enabled") == "1":
+            body = self.system.cluster.get("pods", pod.name, self.system.namespace)
+            if mounts_nothing_lasting(body, self.entry.container):
+                return "has its append-only file on no persistent volume: a new pod comes back empty"
             return "" if facts.get("aof_last_write_status", "ok") == "ok" else "cannot write its append-only file"
         try:
             save = _pairs(self.ask_server(pod, ["CONFIG", "GET", "save"])[0]).get("save")

@@ -86,8 +86,12 @@ def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> No
     assert run(HOLDFAST, "up", "--with", "patroni").code == 0
     change("SET synchronous_commit = off")
     try:
-        ran = run(BEHAVE, "--name", "when the leader crashes and then", env={"HOLDFAST_PROFILE": "patroni"})
+        # Lost is the WAL page that is being filled, and a crash may come when it has no commit yet.
+        words = (BEHAVE, "--name", "when the leader crashes and then")
+        runs = (run(*words, env={"HOLDFAST_PROFILE": "patroni"}) for _ in range(4))
+        ran = next((one for one in runs if one.code), None)
     finally:
         change("RESET synchronous_commit")
+    assert ran, "four crashes have lost nothing"
     assert ran.code == ExitCode.PROMISE_BROKEN, ran.text
     assert "confirmed writes missing after failover" in ran.text, ran.text

@@ -97,6 +97,8 @@ class Namespace(FakeCluster):
             pod["metadata"]["ownerReferences"][0]["name"] = name
             pod["metadata"]["labels"] = {"app": name, "role": "replica" if number else "primary"}
             pod["status"]["podIP"], pod["spec"] = address, {"nodeName": "one", "containers": containers}
+            pod["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": f"{name}-{number}"}}]
+            containers[0]["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
             self.put("pods", pod, SPACE)
 
     def deny_all(self) -> None:

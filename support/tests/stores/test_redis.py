@@ -97,6 +97,14 @@ def test_an_append_only_file_is_enough(tmp_path: Path, more: str) -> None:
         assert world.installation.cache.risks(Deadline(1)) == []
 
 
+def test_an_append_only_file_that_goes_with_its_pod_is_a_risk(tmp_path: Path) -> None:
+    with running(tmp_path, "appendonly yes") as servers:
+        system = servers.scenario().installation
+        system.cluster.objects["pods", SPACE, "redis-1"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
+        (risk,) = system.cache.risks(Deadline(1))
+    assert risk.startswith("redis-1 has its append-only file on no persistent volume")
+
+
 def test_without_a_ready_server_nothing_is_known_of_its_settings(tmp_path: Path) -> None:
     world = Servers(tmp_path, ExitStack()).scenario()
     for name in ("redis-0", "redis-1"):
