@@ -45,10 +45,23 @@ def steps_in_descriptions(features: Iterable[Any], known: StepRegistry) -> Itera
         keywords = {word.strip().lower() for word in _keywords(feature, (*_TYPES, "and", "but"))}
         for holder, line, text in _described(feature):
             first, _, rest = text.partition(" ")
+            readings = [amounts(one) for one in (text, rest, *_unglued(text, keywords))]
+            if _before_steps(holder):  # above a scenario the same words may well be prose
+                bare = _unmarked(text)
+                readings += [one for way in (bare, bare.partition(" ")[2]) for one in respelt(way)]
             if first.lower() in keywords and _is_step(respelt(rest)[-1], known):
                 yield f'{_read_as(holder, line, text)} Write a line "Scenario: ..." above it.'
-            elif any(_is_step(amounts(one), known) for one in (text, rest, *_unglued(text, keywords))):
+            elif any(_is_step(one, known) for one in readings):
                 yield f"{_read_as(holder, line, text)} Begin a step with Given, When or Then, or reword the line."
+
+
+def _before_steps(holder: Any) -> bool:
+    return holder.type not in ("feature", "rule")
+
+
+def _unmarked(text: str) -> str:
+    """A line without what a list, a quotation or Markdown has put around its words: "- ", "1. ", "> ", "**"."""
+    return re.sub(r"^(?:\W|_|\d+[.)])+|[*_`]", "", text)
 
 
 def _unglued(text: str, keywords: Iterable[str]) -> list[str]:
@@ -76,13 +89,12 @@ def _keywords(feature: Any, kinds: Iterable[str]) -> list[str]:
 def _misspelt_keywords(feature: Any) -> Iterator[str]:
     steps, headings = _keywords(feature, _TYPES), _keywords(feature, _HEADINGS)
     for holder, line, text in _described(feature):
-        first = text.partition(" ")[0].rstrip(":")
+        first = _unmarked(text).partition(" ")[0].rstrip(":")
         heading, colon, _ = text.partition(":")
-        before_steps = holder.type not in ("feature", "rule")
         if colon and (meant := _like(heading.strip(), headings)):
             yield f'{_read_as(holder, line, text)} Write "{meant}:", or reword the line.'
-        elif before_steps and first != "than" and (meant := _like(first, steps)):
-            yield f'{_read_as(holder, line, text)} Write "{meant}" and a space, or reword the line.'
+        elif _before_steps(holder) and first != "than" and (meant := _like(first, steps)):
+            yield f'{_read_as(holder, line, text)} Begin with "{meant}" and a space, or reword the line.'
 
 
 def _like(word: str, keywords: Iterable[str]) -> str:
@@ -109,8 +121,14 @@ def _hollow(scenario: Any) -> Iterator[str]:
         return
     if not scenario.steps:
         yield f"{scenario.location}: this scenario has no steps. Write some, or write @wip above it."
+    elif "disruptive" in scenario.effective_tags and all(map(_only_acts, scenario.steps)):
+        yield f"{scenario.location}: this scenario does harm and checks nothing. Write a Then, or @wip above it."
     if hasattr(scenario, "examples") and not scenario.scenarios:
         yield f"{scenario.location}: this outline has no rows. Write Examples below it, or @wip above it."
+
+
+def _only_acts(step: Any) -> bool:
+    return bool(step.step_type != "then" and step.keyword.strip() != "*")
 
 
 def _twins(features: Iterable[Any]) -> Iterator[str]:

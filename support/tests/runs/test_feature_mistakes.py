@@ -64,6 +64,7 @@ def found(*features: Any) -> str:
         (ROWS.replace("2", "1"), ":7: this row is the same as"),
         (ONE.replace(" It sells", ""), ":2: this scenario has no name"),
         ("  Scenario: Nothing\n", ":2: this scenario has no steps"),
+        ("  @disruptive\n" + ONE.partition("    Then")[0], ":3: this scenario does harm and checks nothing"),
         (ROWS.partition("    Examples")[0], "this outline has no rows"),
         (ROWS.partition("      | 1")[0], "this outline has no rows"),
         *(
@@ -80,6 +81,15 @@ def found(*features: Any) -> str:
                 "- the shop opens",
                 "the shop opens",
                 "Whenthe shop opens",
+                "The shop opens",
+                "The shop opens.",
+                "- Given pigs fly",
+                "- And the shop opens",
+                "1. When the shop opens",
+                "2) The shop opens",
+                "**When** the shop opens",
+                "> When pigs fly",
+                "\u2022 When the shop opens",
             )
         ),
         (f"  Background:\n    Gievn pigs fly\n{ONE}", ':3: "Gievn pigs fly" is read as description'),
@@ -98,6 +108,7 @@ def test_what_would_be_green_without_a_check_is_a_mistake(tmp_path: Path, body: 
     [
         ONE + ROWS,
         "  @wip\n  Scenario: Later\n",
+        f"  The shop opens.\n  - When it rains, too\n  @disruptive\n{ONE}",
         f"  When the shop is closed, nobody buys.\n  Then nobody earns.\n{ONE}",
         ONE.replace("    When", "    The owner earns more\n    than before.\n    They say so.\n    When"),
     ],
@@ -111,7 +122,7 @@ def test_twins_are_found_in_two_files_of_one_feature_and_keywords_in_any_languag
     assert "has the same name" in found(first, parsed(tmp_path, HEAD + ONE, name="copy"))
     assert found(first, parsed(tmp_path, f"Feature: Other\n{ONE}", name="other")) == ""
     german = "# language: de\nFunktionalität: Laden\n  Szenario: a\n    Angenomen b\n    Dann c\n"
-    assert 'Write "Angenommen"' in found(parsed(tmp_path, german))
+    assert 'Begin with "Angenommen"' in found(parsed(tmp_path, german))
 
 
 @pytest.mark.parametrize(
