@@ -61,9 +61,14 @@ class KnownDefect(Section):
 
     @field_validator("until", mode="before")
     @classmethod
-    def _a_number_is_no_day(cls, given: Any) -> Any:
+    def _is_a_day(cls, given: Any) -> Any:
         if isinstance(given, int | float) or re.fullmatch(r"[-+]?[\d.]+", str(given)):  # else seconds since 1970
             raise ValueError("write a day as 2027-03-31")
+        if isinstance(given, str) and re.fullmatch(r"\d{4}-\d\d-\d\d", given):
+            try:
+                return date.fromisoformat(given)
+            except ValueError:
+                raise ValueError(f"there is no day {given}; write year-month-day, as 2027-03-31") from None
         return given
 
 

@@ -18,6 +18,7 @@ _DENIAL = re.compile(
 )
 _FILLER = re.compile(r"do|t|please|thanks|way|it|is|at|all|here|ok|allow(ed)?|enabled|permitted|accept(ed|able)?")
 _BEGINS_WITH_NO = re.compile(r"\W*(no|false|off|never)\s*([,;:.!(#\u2013\u2014]|-\s)")
+_PLACEHOLDER = re.compile(r"\$[{(]|\{\{|^\s*(\$\w+|%\w+%|<[^<>]*>|(?i:todo|tbd|fixme)\W*|\.\.\.)\s*$")
 _NO_REASON = "this takes a reason in words, not a yes or a no; for no, leave it out"
 
 
@@ -29,7 +30,9 @@ def reason(given: object) -> object:
 
 
 def consent(given: object) -> object:
-    """A reason that switches a guard off: whatever reads as "not allowed" is refused, too."""
+    """A reason that switches a guard off: whatever reads as "not allowed", or was never filled in, is refused, too."""
+    if _PLACEHOLDER.search(str(given)):
+        raise ValueError("this is a placeholder that nothing has filled in; write the reason, or leave it out")
     text = re.sub(r"data[ _-]?loss", " ", str(reason(given)).lower().replace("n/a", "none"))
     words = [word for word in re.findall(r"\w+", text) if not _FILLER.fullmatch(word)]
     if _BEGINS_WITH_NO.match(text) or (words and all(map(_DENIAL.fullmatch, words))):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import time
 from pathlib import Path
 
@@ -57,6 +58,15 @@ def test_a_yes_or_a_no_is_no_reason(word: str) -> None:
 def test_a_denial_switches_no_guard_off_but_says_why_something_is_lacking(words: str) -> None:
     assert "takes a reason in words" in refused(f"{SITE}allow:\n  data_loss: {words}")
     assert loaded(f"{SITE}lacks:\n  exec: {words}").lacking("exec") == f"not possible here: {words}"
+
+
+@pytest.mark.parametrize("words", ["${WHY}", "$WHY", "$(WHY)", "{{ .Values.why }}", "<reason>", "TODO"])
+def test_a_placeholder_switches_no_guard_off(words: str) -> None:
+    assert re.search("placeholder|it has a variable", refused(f'{SITE}allow: {{data_loss: "{words}"}}'))
+
+
+def test_a_day_that_the_calendar_lacks_is_named() -> None:
+    assert "there is no day 2027-02-30" in refused(SITE + "expected: {WB-103: {reason: slow, until: 2027-02-30}}")
 
 
 @pytest.mark.parametrize("reason", ["No customers here.", "Data loss is acceptable.", "#4711", "テスト用", ""])
