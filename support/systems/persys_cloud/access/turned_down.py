@@ -68,12 +68,14 @@ def attempt(
     undone: Callable[[], Sequence[str]] = list,
     refuser: Refuser | None = None,
     titles: Sequence[str] = (),
+    in_turn: bool = False,
     also_changed: Callable[[Sequence[Answer]], Sequence[str]] = lambda _: (),
 ) -> Attempt:
     """Sends what must be refused, then what must not. `names`: the workloads and servers that the former are about."""
     cloud = cloud_of(world)
     stored, counted = _stored(cloud, names), _counted(cloud, refuser.part) if refuser else {}
-    answers, accepted = (cloud.ask_all(some() if callable(some) else some) for some in (requests, beside))
+    at_once = 1 if in_turn else 0
+    answers, accepted = (cloud.ask_all(some() if callable(some) else some, at_once) for some in (requests, beside))
     count_from_now(world)
     world.things.put(TurnedDown(answers, accepted, undone, refuser, counted))
 

@@ -63,7 +63,10 @@ class Mistaken:
 
 
 def send_mistakes(world: World, table: Any) -> Attempt:
-    """Each in an order that is good without it; then that order itself."""
+    """Each in an order that is good without it; then that order itself.
+
+    They are sent in turn: sent together, each answer's time would include the TLS handshakes of all the others.
+    """
     cloud, names = cloud_of(world), mistakes_of(table, MISTAKES)
     good = [kinds.plain(cloud) for _ in names]
     requests = [
@@ -71,7 +74,8 @@ def send_mistakes(world: World, table: Any) -> Attempt:
     ]
     world.things.put(Mistaken([MISTAKES[name][0] for name in names]))
     beside = [cloud.gateway.to("POST", ORDER, kinds.plain(cloud))]
-    return attempt(world, "A faulty order", requests, [body["id"] for body in good], beside=beside, titles=names)
+    ids = [body["id"] for body in good]
+    return attempt(world, "A faulty order", requests, ids, beside=beside, titles=names, in_turn=True)
 
 
 def unclear(answer: Answer, field: str) -> Iterator[str]:
