@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 import time
@@ -33,6 +34,12 @@ class Ran:
     code: int
     text: str
     seconds: float
+
+    @property
+    def trouble(self) -> str:
+        """The steps that went wrong, and the end: the whole output is longer than a CI log keeps."""
+        wrong = re.findall(r"^.* \.\.\. (?:failed|error|hook_error) in .*(?:\n.+){0,12}", self.text, re.MULTILINE)
+        return "\n".join([*wrong, *self.text.splitlines()[-40:]])
 
 
 Run = Callable[..., Ran]

@@ -24,7 +24,7 @@ pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 def test_the_first_command_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
     began, folders = time.time(), EmbeddedPlatform().folders
     ran = run("bash", "-c", first_report.first_screen()[0], env={"KUBECONFIG": None})
-    assert ran.code == 0, ran.text
+    assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
     assert (places.reports_dir() / "latest" / "index.html").stat().st_mtime > began
     if EmbeddedPlatform().route.name == "prebuilt":
@@ -35,7 +35,7 @@ def test_the_first_command_of_the_readme_ends_with_a_green_smoke_and_a_report(ru
 
 def test_up_brings_everything_up_whatever_an_earlier_run_left(run: Run) -> None:
     up = run(HOLDFAST, "up")
-    assert up.code == 0, up.text
+    assert up.code == 0, up.trouble
 
 
 def test_two_ups_at_once_do_not_hurt_each_other(run: Run) -> None:

@@ -48,7 +48,7 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path) -> N
         kubeconfig=str(kubeconfig),
     )
     ran = run("bash", "-c", way, env={"HOLDFAST_PLATFORM": "existing"})
-    assert ran.code == 0, ran.text
+    assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 checks are green", ran.text), ran.text[-1000:]  # characters: the summary
     assert str(places.reports_dir() / "latest" / "index.html") in ran.text
     assert ran.seconds < PROMISED_S, f"it took {ran.seconds / 60:.1f} minutes"

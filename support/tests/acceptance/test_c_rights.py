@@ -37,7 +37,7 @@ def test_what_breaks_nothing_needs_the_first_part_only(run: Run, config: Path) -
     accounts.grant(run(HOLDFAST, "rights", "look").text)
     try:
         ran = run(BEHAVE, "--tags", "@smoke or @JS-207", env={"HOLDFAST_KUBECONFIG": str(config)})
-        assert ran.code == 0, ran.text
+        assert ran.code == 0, ran.trouble
         refused(run(BEHAVE, "--tags", "@JS-1152", env={"HOLDFAST_KUBECONFIG": str(config)}), ExitCode.MISSING_RIGHT)
     finally:  # the next test is not about this one's mistakes
         accounts.grant(run(HOLDFAST, "rights").text)
@@ -59,7 +59,7 @@ def test_a_run_in_the_cluster_gets_along_with_them_and_outlives_its_pod(run: Run
         for pod in cluster.list("pods", "holdfast", own):
             cluster.delete("pods", pod["metadata"]["name"], "holdfast")
         ran = running.result()
-    assert ran.code == 0, ran.text
+    assert ran.code == 0, ran.trouble
     assert "is lost" in ran.text
     written = scenarios_by_promise()
     assert [one.status for one in results()] == ["passed"] * len(written["JS-1152"] + written["JS-903"])

@@ -26,7 +26,7 @@ Outside = Callable[[str], tuple[Ran, Verdict]]
 def delivered(run: Run) -> Iterator[None]:
     try:
         up = run(HOLDFAST, "up", "--with", "patroni", "sentinel")
-        assert up.code == 0, up.text
+        assert up.code == 0, up.trouble
         yield
     finally:
         run(HOLDFAST, "down", "--with", "patroni", "sentinel")
@@ -81,7 +81,7 @@ def test_a_crash_finds_the_writes_that_asynchronous_commits_lose(run: Run) -> No
     def change(setting: str) -> None:
         psql = ["psql", "--host=/run/postgresql", "--username=postgres", "-c", f"ALTER DATABASE postgres {setting}"]
         told = run(HOLDFAST, "kubectl", "-n", "databases", "exec", "service/orders-db", "--", *psql)
-        assert told.code == 0, told.text
+        assert told.code == 0, told.trouble
 
     assert run(HOLDFAST, "up", "--with", "patroni").code == 0
     change("SET synchronous_commit = off")

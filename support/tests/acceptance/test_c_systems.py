@@ -87,7 +87,7 @@ def _all_systems(run: Run, platform: Platform, request: pytest.FixtureRequest) -
     room_is_needed = any(not test.get_closest_marker("around") for test in later)
     try:
         up = run(HOLDFAST, "up", "--system", "all")
-        assert up.code == 0, up.text
+        assert up.code == 0, up.trouble
         yield
     finally:  # the other tests need the whole machine for the shop
         for name in set(systems.known()) - {"jewelry-shop"} if room_is_needed else ():
@@ -98,7 +98,7 @@ def _all_systems(run: Run, platform: Platform, request: pytest.FixtureRequest) -
 @pytest.mark.usefixtures("_all_systems")
 def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
     smoke = run(HOLDFAST, "test", "--tags", "@smoke")
-    assert smoke.code == 0, smoke.text
+    assert smoke.code == 0, smoke.trouble
     for name in systems.known():
         told = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
         assert re.search(told, smoke.text, re.MULTILINE), smoke.text
@@ -112,7 +112,7 @@ def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
 def test_a_run_gets_the_optional_program_that_it_needs(run: Run, profile: str, selection: str) -> None:
     """Under plain behave, too. A program that cannot be had is a skip there, and red here."""
     ran = run(BEHAVE, "--tags", selection, env={"HOLDFAST_PROFILE": profile})
-    assert ran.code == 0, ran.text
+    assert ran.code == 0, ran.trouble
     assert f"Skipped {selection[1:]}" not in ran.text
 
 
@@ -128,5 +128,5 @@ def test_a_run_gets_the_optional_program_that_it_needs(run: Run, profile: str, s
 )
 def test_a_system_keeps_its_promises(run: Run, profile: str, selection: str) -> None:
     ran = run(HOLDFAST, "test", "--profile", profile, "--tags", selection)
-    assert ran.code == 0, ran.text
+    assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 (checks are|check is) green", ran.text), ran.text
