@@ -8,4 +8,5 @@ from django.core.wsgi import get_wsgi_application
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")
 application = get_wsgi_application()
 # Loaded before the processes part: shared memory, and no slow first request.
-import_module("shop.urls")
+for module in ("shop.urls", "celery.app.amqp", "celery.app.control", "encodings.idna"):
+    import_module(module)

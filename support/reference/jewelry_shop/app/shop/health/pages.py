@@ -16,7 +16,7 @@ from shop.health.checker import Look, state_of
 from shop.sabotage import sabotaged
 
 _PING_S = 1.0
-_PING_LIMIT_S = 2.0  # with finding the master; the page promises an answer within 3 s
+_PING_LIMIT_S = 2.5  # with finding the master; the page promises an answer within 3 s
 _pinging = ThreadPoolExecutor(max_workers=2, thread_name_prefix="ping")
 
 
