@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from uuid import uuid4
 
+import psycopg
 import pytest
 from market_customers import INVITED, ORDINARY, STAFF
 from ref_processes import Line
@@ -177,6 +179,17 @@ def test_without_the_fallback_customers_are_told_to_come_back(market):
         assert told(answer) == (503, "microservice", None)
         assert answer.json()["error"]["code"] == "temporarily_unavailable"
     strict.kill()
+
+
+def test_a_busy_database_turns_nobody_away(market):
+    """More customers than connections, held up for longer than anybody waits for a database that is away."""
+    listing = market.monolith.publish(ORDINARY).json()["id"]
+    with ThreadPoolExecutor(15) as crowd:
+        with psycopg.connect(f"{market.databases['monolith'].url}?password=app-word") as owner:
+            owner.execute("LOCK TABLE marketplace_listings")
+            answers = [crowd.submit(market.monolith.listing, listing, ORDINARY) for _ in range(15)]
+            owner.execute("SELECT pg_sleep(0.6)")
+        assert [one.result().status_code for one in answers] == [200] * 15
 
 
 def test_without_both_databases_nobody_is_told_that_a_listing_does_not_exist(market):

@@ -16,7 +16,8 @@ from svetu.side import of_monolith
 from svetu.tokens import Tokens
 
 CONNECTIONS = 10  # all from the beginning: a load leaves as many as there were
-CONNECTION_S = 0.15  # the longest wait for one: customers may have waited for the service already
+CONNECTION_S = 0.15  # the wait for one while the database is away: customers may have waited for the service already
+BUSY_S = 2.0  # the wait while all are in use, as when a crash of the service sends everybody here at once
 PATIENCE_S = 0.8  # for the database's answer to a health page; whoever asks waits 1 s
 
 
@@ -33,6 +34,7 @@ def main() -> None:
         CONNECTION_S,
         settings.service_name,
         AWAY,
+        busy_s=BUSY_S,
         min_size=CONNECTIONS,
     )
     service = Service(settings, lambda: database.ready(PATIENCE_S))
