@@ -166,8 +166,9 @@ class ProbePlan:
     probes: Sequence[ProbeSpec]
     seconds: float
     left: Sequence[Spec] = field(default=(), repr=False)  # what removes their traces when the suite has died
+    uneven: bool = False  # whether the pauses between attempts vary at random, around the same mean
 
     def body(self, run: str) -> Spec:
         """What the agent is sent."""
         probes = [probe.spec() for probe in self.probes]
-        return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
+        return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left), "uneven": self.uneven}

@@ -25,7 +25,7 @@ if TYPE_CHECKING:  # the system knows its customers
 
 LOOKS, WRITES = "looks", "writes"
 _TITLES = {LOOKS: "looks at pages", WRITES: "writes", DENSE: "further looks during the fault"}
-_DENSE_RATE = 150.0  # further looks per second at most: with the steady 50, no more than 5 ms pass unseen
+_DENSE_RATE = 150.0  # further looks per second at most: with the steady 50, one every 5 ms
 _DENSE_LOAD = 0.5  # of them under way on average, at most: a slow website must not be overloaded by its test
 _IN_EFFECT = 100  # requests while a fault is in effect without which nothing is said
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
@@ -52,7 +52,10 @@ class Visitors(Traffic):
         took = median(one.seconds for one in self.run.attempts(self.leading) if one.ok) - self.looking.sending_s
         rate = min(self.system.pace(_DENSE_RATE), _DENSE_LOAD / max(took, _DENSE_LOAD / _DENSE_RATE))
         probe = replace(self.looking, name=DENSE, rate=rate, sending_s=0.0)
-        self.others.append(run := self.system.observer.start(ProbePlan([probe], LONGEST_S), self.run.node))
+        # Unevenly: with three of them between any two steady looks, a round robin over two pods would send every
+        # steady look to the same pod, and their share of failures would be twice the true one, or nothing.
+        plan = ProbePlan([probe], LONGEST_S, uneven=True)
+        self.others.append(run := self.system.observer.start(plan, self.run.node))
         with contextlib.suppress(Unknown):  # what they get instead is for the verdict to tell
             run.wait_confirmed(1, DENSE, within)
 

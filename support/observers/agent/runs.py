@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import random
 import re
 import time
 from collections.abc import Mapping, Sequence
@@ -18,6 +19,7 @@ _NAME = re.compile(r"^[a-z0-9-]{1,60}$")  # of runs, ledgers and probes: part of
 _LONGEST_RUN_S = 1800.0  # seconds; a forgotten run must not load the system for a night
 _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
+_UNEVEN = 0.75  # of an even pause, by which an uneven one is longer or shorter at most
 _LAST_LINES_S = 1.0  # seconds for the last lines to reach the disk when the agent is told to end
 
 
@@ -36,6 +38,7 @@ class Run:
         self.left: Sequence[Mapping[str, Any]] = plan.get("left", ())  # questions that remove its traces
         self._probes: Sequence[Probe] = [here_or_aside(spec) for spec in plan["probes"]]
         self._seconds = float(plan["deadline_s"])
+        self._spread = _UNEVEN if plan.get("uneven") else 0.0
         _check(self._probes, self._seconds)
         self._stop = asyncio.Event()
         self._attempts: set[asyncio.Task[None]] = set()
@@ -93,10 +96,10 @@ class Run:
             self.abandon(0.0)
 
     async def _pace(self, probe: Probe, begin: float) -> None:
-        """Starts attempt n at begin + n / rate, whatever the attempts before it are doing."""
-        seq = 0
+        """Starts attempt n at begin + n / rate, or unevenly about then, whatever the attempts before it are doing."""
+        seq, drift = 0, 0.0
         while not self._stop.is_set():
-            planned = begin + seq / probe.rate
+            planned = begin + (seq + drift) / probe.rate
             pause = planned - now()
             if pause > 0:
                 await asyncio.sleep(pause)
@@ -105,7 +108,7 @@ class Run:
             task = asyncio.create_task(self._attempt(probe, seq, planned))
             self._attempts.add(task)
             task.add_done_callback(self._attempts.discard)
-            seq += 1
+            seq, drift = seq + 1, drift + random.uniform(-self._spread, self._spread)  # noqa: S311
 
     async def _attempt(self, probe: Probe, seq: int, planned: float) -> None:
         which = {"probe": probe.name, "seq": seq}

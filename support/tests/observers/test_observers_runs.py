@@ -52,6 +52,26 @@ def test_attempts_begin_at_their_planned_times_while_others_hang(tmp_path: Path)
     assert not journal.interrupted
 
 
+def test_uneven_attempts_do_not_fall_into_step_with_a_round_robin(tmp_path: Path) -> None:
+    async def story(port: int) -> Journal:
+        runs, probe = Runs(tmp_path), HttpProbe("page", 150, [f"http://127.0.0.1:{port}/"], within=0.1)
+        run = runs.start(ProbePlan([probe], 60, uneven=True).body("one"))
+        while runs.lines("one", 0).count(b'"intent"') < 400:
+            await asyncio.sleep(0.1)
+        run.stop()
+        while run.running:
+            await asyncio.sleep(0.05)
+        journal = Journal()
+        journal.feed(runs.lines("one", 0))
+        return journal
+
+    dense = sorted(one.planned for one in played(story, silent).attempts("page"))[:400]
+    assert 399 / (dense[-1] - dense[0]) == pytest.approx(150, rel=0.15)
+    steady = [dense[0] + (n + 0.2) / 50 for n in range(110)]
+    pods = [turn % 2 for turn, at in enumerate(sorted(dense + steady)) if at in steady]
+    assert 0.25 < sum(pods) / len(pods) < 0.75  # evenly it is 0 or 1
+
+
 def test_a_run_that_was_cut_off_by_a_restart_says_so(tmp_path: Path) -> None:
     (tmp_path / "one.ndjson").write_text('{"event":"begin","at":0.0,"rates":{"a":1.0}}\n')
     journal = Journal()
