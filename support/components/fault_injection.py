@@ -21,6 +21,7 @@ from support.components.redis.cluster import Redis, can_never_agree
 from support.components.workloads.cordons import refuse_cordoned
 from support.components.workloads.workloads import Pod, all_pods
 from support.errors import ExitCode, Refusal, Skipped
+from support.evidence.attach import attach_text
 from support.expect import expect
 from support.faults import history
 from support.faults.base import Fault, FaultRunner, Injection, Marker
@@ -80,6 +81,7 @@ class Injector:
             self.struck = struck_before
             raise
         self.open.append(injection)
+        attach_text("Proof of the fault", injection.proof)
         return injection
 
     def once(self, fault: Fault, hit: Sequence[Pod], runs: Sequence[Marker] = (), *, alongside: bool = False) -> None:
