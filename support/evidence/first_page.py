@@ -144,7 +144,12 @@ def issues(verdict: Verdict, status: str) -> list[Issue]:
 def _told(message: str, results: Sequence[Result]) -> Issue:
     first, *rest = message.splitlines() or [results[0].name]
     causes = [line for line in rest if line.startswith(("Cause:", "Known:"))] or rest[:1]
-    return Issue(first[:LINE], [re.sub(r"^Cause: +", "Why: ", line)[:_SHOWN] for line in causes], results)
+    causes += [line for line in rest if line.startswith("Remedy:") and line not in causes]
+    return Issue(first[:LINE], [_shortened(re.sub(r"^Cause: +", "Why: ", line)) for line in causes], results)
+
+
+def _shortened(line: str) -> str:
+    return line if len(line) <= _SHOWN else f"{line[: _SHOWN - 4].rsplit(' ', 1)[0]} ..."
 
 
 def _issue(issue: Issue, promises: Mapping[str, Promise]) -> str:

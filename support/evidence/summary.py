@@ -31,10 +31,11 @@ def post(text: str, address: str) -> str:
 
 
 def summary(verdict: Verdict, failures: Sequence[Failure]) -> str:
-    """The verdict, each issue with its cause, and how long every failure kept customers waiting."""
+    """The verdict, each issue with its cause, what was skipped, and how long every failure kept customers waiting."""
     lines = [f"**{headline(verdict)}**", "", *(f"{markdown(line)}." for line in verdict.lines())]
     red = [*issues(verdict, "failed"), *issues(verdict, "broken")]
     lines += ["", *(line for one in red for line in _issue(one))] if red else []
+    lines += ["", *skipped] if (skipped := _skipped(verdict)) else []
     if failures:
         rows = ((one.what, length_of(one.outage), _promised(one.outage)) for one in failures)
         lines += ["", *_table(("Failure", "Customers waited", "Promised"), rows)]
@@ -45,6 +46,15 @@ def inert(words: str) -> str:
     """Words in one line, without secrets, that call nobody (@name) and point nowhere (#12, a link in Markdown)."""
     line = readable(" ".join(redact(words).split()))
     return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a space without width
+
+
+def _skipped(verdict: Verdict) -> list[str]:
+    """A line for each reason: a green run must not hide that a chosen scenario has dropped out."""
+    reasons: dict[str, dict[str, None]] = {}
+    for promise in verdict.judged:
+        for result in (one for one in promise.results if one.status == "skipped" and one.message):
+            reasons.setdefault(result.first_line, {})[promise.id] = None
+    return [f"- Skipped {', '.join(promises)}: {markdown(reason)}" for reason, promises in reasons.items()]
 
 
 def _promised(seen: Outage) -> str:

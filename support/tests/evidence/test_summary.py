@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import threading
 from collections.abc import Iterator
+from dataclasses import replace
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import ClassVar
@@ -35,6 +36,15 @@ def test_the_summary_has_the_verdict_each_cause_and_how_long_customers_waited() 
         "| --- | --- | --- |",
         "| the database &#124; its machine crashes | 20.1 to 20.4 s | 30 s |",
     ]
+
+
+def test_the_summary_names_what_was_skipped_and_the_remedy() -> None:
+    skipped = replace(LOST, status="skipped", message="this account may not patch pods")
+    assert "- Skipped JS-2: this account may not patch pods" in summary(verdict(KEPT, skipped), []).splitlines()
+    unknown = replace(LOST, status="broken", message=f"Not judged.\nCause: {'word ' * 100}\nRemedy: name it")
+    *_, cause, remedy = summary(verdict(unknown), []).splitlines()
+    assert cause.endswith(" word ...")
+    assert remedy == "  - Remedy: name it"
 
 
 class Chat(BaseHTTPRequestHandler):
