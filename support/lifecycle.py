@@ -259,7 +259,10 @@ def refuse_absent_system(cluster: Cluster, profile: Profile, platform: Platform)
         cluster.get("namespaces", namespace)
     except NotFound as error:
         sentence = f'The cluster "{cluster.context}" runs no {profile.title} (namespace "{namespace}").'
-        foreign = "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
+        foreign = (
+            "It has no such namespace: check `cluster.namespace` in the profile. "
+            "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
+        )
         ours = None if platform.name == EXISTING else systems.living_in(namespace)
         remedy = f"Run `uv run holdfast up {ours.option}`." if ours else foreign
         raise Refusal(sentence, remedy, ExitCode.NO_PLATFORM) from error

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
@@ -11,12 +11,14 @@ from typing import Any
 
 from support.cluster import ApiError, Cluster, NotFound
 from support.cluster.errors import Forbidden
+from support.cluster.rights import lacking
 from support.components.installation import entrances_by_machine
 from support.components.services import Addresses
 from support.components.workloads.workloads import Parts, PartState
 from support.discovery.namespace import at_once
 from support.equipment import guards_of
 from support.errors import ExitCode, Refusal
+from support.faults.crashes.ephemeral import right_for
 from support.feature_files import features_of
 from support.lifecycle import refuse_absent_system
 from support.platforms.base import Platform
@@ -52,6 +54,7 @@ class Checked:
     hit: Sequence[str]  # whom the run would hit
     refusals: Sequence[Refusal]  # why it would break nothing, or not even begin
     cordoned: bool = False  # whether every instance that it would hit is on a cordoned node
+    open: Sequence[str] = ()  # what may still keep a fault from being made, and only a run finds out
 
     @property
     def exit_code(self) -> int:
@@ -78,6 +81,7 @@ class Checked:
             yield f"{len(promises)} would be skipped, because {reason}: {', '.join(dict.fromkeys(promises))}"
         yield from _listed("A full run would stop, for a while:", self.hit)
         yield from (f"But: {one}" for one in self.refusals)
+        yield from self.open
 
 
 def check(cluster: Cluster, platform: Platform, name: str, profile: Profile) -> Checked:
@@ -110,6 +114,7 @@ def _look(cluster: Cluster, platform: Platform, name: str, profile: Profile) -> 
         hit=list(_hit(tried, chosen)),
         refusals=[*_refusals(cluster, found, chosen), *cordons],
         cordoned=everywhere,
+        open=list(_left_open(cluster, found, tried)) if any(tags & _BREAKING for _, tags in chosen) else [],
     )
 
 
@@ -201,8 +206,8 @@ def _planned(
     chosen: list[Scenario] = []
     skipped: dict[str, list[str]] = {}
     for capability, tags in scenarios:
-        lacking = [str(answers[word]) for word in sorted(tags & answers.keys()) if answers[word]]
-        if reason := waived(tags, today) or "; ".join(lacking):
+        absent = [str(answers[word]) for word in sorted(tags & answers.keys()) if answers[word]]
+        if reason := waived(tags, today) or "; ".join(absent):
             skipped.setdefault(reason, []).extend(promise_ids(tags) or [capability])
         else:
             chosen.append((capability, tags))
@@ -226,6 +231,20 @@ def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario])
         machines = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
         which = ", ".join(machines) or "those on which they will run"
         yield f"machines, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
+
+
+def _left_open(cluster: Cluster, profile: Profile, hit: Collection[str]) -> Iterator[str]:
+    if lacking(cluster, [right := right_for(profile.cluster.namespace)]):
+        yield (
+            f"This account may not {right}: a crash of process 1, or in an image without a shell, would be skipped. "
+            "`holdfast rights` prints the roles to grant."
+        )
+    stores = [word for word in hit if word in profile.postgres or word in profile.redis]
+    if stores and not profile.allow.data_loss:
+        yield (
+            f"Not signed in to {', '.join(stores)}: a run stops no leader whose loss could cost confirmed data. "
+            "`holdfast test --tags @smoke` signs in and tells."
+        )
 
 
 def _cordons(cluster: Cluster, states: Mapping[str, PartState | ApiError]) -> tuple[list[Refusal], bool]:

@@ -129,6 +129,7 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
     if silent_ms and int(silent_ms) >= _TAKEOVER_S * 1000:
         risks.append(f"a silent master is missed after {int(silent_ms) // 1000} s only (RD-102, RD-103)")
     unseen = [
+        *([] if "password" in entry else ["its password: add `password: <Secret>/<key>` if it wants one"]),
         *([] if quorum else ["how many Sentinels must agree that the master is away"]),
         *([] if silent_ms else ["how long a silent master is borne"]),
         *([] if _appends(one, server) else ["whether it keeps an append-only file, without which a crash loses data"]),

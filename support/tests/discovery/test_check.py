@@ -131,6 +131,12 @@ def test_missing_rights() -> None:
     found = checked(api)
     assert any("This account may not" in str(one) for one in found.refusals)
     assert found.exit_code == ExitCode.MISSING_RIGHT
+    assert any("may not patch pods/ephemeralcontainers" in one and "skipped" in one for one in found.lines())
+
+
+def test_what_only_a_run_finds_out_is_said() -> None:
+    (told,) = checked(databases()).open
+    assert told.startswith("Not signed in to orders: a run stops no leader whose loss could cost confirmed data.")
 
 
 def test_a_system_that_is_not_there_at_all() -> None:
