@@ -121,14 +121,8 @@ def _hollow(scenario: Any) -> Iterator[str]:
         return
     if not scenario.steps:
         yield f"{scenario.location}: this scenario has no steps. Write some, or write @wip above it."
-    elif "disruptive" in scenario.effective_tags and all(map(_only_acts, scenario.steps)):
-        yield f"{scenario.location}: this scenario does harm and checks nothing. Write a Then, or @wip above it."
     if hasattr(scenario, "examples") and not scenario.scenarios:
         yield f"{scenario.location}: this outline has no rows. Write Examples below it, or @wip above it."
-
-
-def _only_acts(step: Any) -> bool:
-    return bool(step.step_type != "then" and step.keyword.strip() != "*")
 
 
 def _twins(features: Iterable[Any]) -> Iterator[str]:

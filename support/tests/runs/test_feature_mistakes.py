@@ -64,7 +64,6 @@ def found(*features: Any) -> str:
         (ROWS.replace("2", "1"), ":7: this row is the same as"),
         (ONE.replace(" It sells", ""), ":2: this scenario has no name"),
         ("  Scenario: Nothing\n", ":2: this scenario has no steps"),
-        ("  @disruptive\n" + ONE.partition("    Then")[0], ":3: this scenario does harm and checks nothing"),
         (ROWS.partition("    Examples")[0], "this outline has no rows"),
         (ROWS.partition("      | 1")[0], "this outline has no rows"),
         *(
@@ -108,7 +107,7 @@ def test_what_would_be_green_without_a_check_is_a_mistake(tmp_path: Path, body: 
     [
         ONE + ROWS,
         "  @wip\n  Scenario: Later\n",
-        f"  The shop opens.\n  - When it rains, too\n  @disruptive\n{ONE}",
+        f"  The shop opens.\n  - When it rains, too\n{ONE}",
         f"  When the shop is closed, nobody buys.\n  Then nobody earns.\n{ONE}",
         ONE.replace("    When", "    The owner earns more\n    than before.\n    They say so.\n    When"),
     ],
