@@ -242,8 +242,8 @@ def _left_open(cluster: Cluster, profile: Profile, hit: Collection[str]) -> Iter
     stores = [word for word in hit if word in profile.postgres or word in profile.redis]
     if stores and not profile.allow.data_loss:
         yield (
-            f"Not signed in to {', '.join(stores)}: a run stops no leader whose loss could cost confirmed data. "
-            "`holdfast test --tags @smoke` signs in and tells."
+            f"Not checked here: whether a failover of {', '.join(stores)} could lose confirmed data. "
+            "If so, a run stops no leader. `holdfast test --tags @smoke` finds it out."
         )
 
 

@@ -136,7 +136,7 @@ def test_missing_rights() -> None:
 
 def test_what_only_a_run_finds_out_is_said() -> None:
     (told,) = checked(databases()).open
-    assert told.startswith("Not signed in to orders: a run stops no leader whose loss could cost confirmed data.")
+    assert told.startswith("Not checked here: whether a failover of orders could lose confirmed data.")
 
 
 def test_a_system_that_is_not_there_at_all() -> None:
