@@ -16,7 +16,7 @@ metadata:
 spec:
   hard:
     pods: "30"                     # need 23
-    requests.cpu: 1200m            # need 940m
+    requests.cpu: 1200m            # need 1060m
     limits.cpu: "20"               # need 15.7
     requests.memory: 3200Mi        # need 2656Mi
     limits.memory: 6144Mi          # need 4960Mi

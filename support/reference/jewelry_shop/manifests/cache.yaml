@@ -114,7 +114,7 @@ spec:
             timeoutSeconds: 3
             failureThreshold: 3
           resources:
-            requests: {cpu: 20m, memory: 24Mi}
+            requests: {cpu: 30m, memory: 24Mi}
             limits: {cpu: 300m, memory: 64Mi}
   volumeClaimTemplates:
     - metadata:
@@ -152,7 +152,6 @@ spec:
           ports: [{name: sentinel, containerPort: 26379}]
           envFrom: [{configMapRef: {name: redis-config}}]
           env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: REDIS_PASSWORD, valueFrom: {secretKeyRef: {name: redis-secrets, key: password}}}
           volumeMounts: [{name: data, mountPath: /var/lib/redis}]
@@ -166,7 +165,7 @@ spec:
             periodSeconds: 20
             failureThreshold: 3
           resources:
-            requests: {cpu: 20m, memory: 16Mi}
+            requests: {cpu: 50m, memory: 16Mi}   # it enters TILT when it waits 2 s for a CPU
             limits: {cpu: 200m, memory: 48Mi}
   volumeClaimTemplates:
     - metadata:

@@ -1,11 +1,13 @@
 #!/bin/bash
 # Starts a watcher. Its file lives on the claim, because it holds what a watcher must not forget: its own id, the master it
 # knows and the epoch of the last change. Settings are written anew at every start.
+#
+# Servers are known by name, Sentinels by id and pod IP. With a name in `announce-ip`, its peers would resolve it for every
+# hello message, twelve times a second and inside their event loop: on a busy node they then answer no client for seconds.
 set -euo pipefail
 
 file=/var/lib/redis/sentinel.conf
 name=$REDIS_MASTER_NAME
-own_name="$POD_NAME.redis-sentinel-headless.$POD_NAMESPACE.svc.$CLUSTER_DOMAIN"
 first=redis-0.redis-headless.$POD_NAMESPACE.svc.$CLUSTER_DOMAIN
 
 # A pod deleted by force has a successor on the same claim while its own watcher is still ending: one at a time.
@@ -31,10 +33,6 @@ protected-mode no
 sentinel resolve-hostnames $SENTINEL_RESOLVE_HOSTNAMES
 sentinel announce-hostnames $SENTINEL_RESOLVE_HOSTNAMES
 EOF
-  if [[ $SENTINEL_RESOLVE_HOSTNAMES == yes ]]; then
-    echo "sentinel announce-ip $own_name"
-    echo "sentinel announce-port 26379"
-  fi
   grep -Ev "^($ours) " "$file" # what it remembers
   cat <<EOF
 sentinel auth-pass $name $REDIS_PASSWORD
