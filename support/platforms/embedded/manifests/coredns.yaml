@@ -60,7 +60,8 @@ spec:
           args: [-conf, /etc/coredns/Corefile]
           ports: [{containerPort: 53, protocol: UDP, name: dns}, {containerPort: 53, protocol: TCP, name: dns-tcp}]
           env: [{name: GOMAXPROCS, value: "1"}]  # see node/init.sh
-          resources: {requests: {cpu: 20m, memory: 40Mi}, limits: {memory: 170Mi}}
+          # kubeadm's request. It is the share of a busy node, and a Sentinel answers no client while it waits for DNS.
+          resources: {requests: {cpu: 100m, memory: 40Mi}, limits: {memory: 170Mi}}
           readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /health, port: 8080}, periodSeconds: 10, timeoutSeconds: 5}
           volumeMounts: [{name: config, mountPath: /etc/coredns}]

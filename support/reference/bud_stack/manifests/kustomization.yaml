@@ -30,6 +30,6 @@ patches:
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources
-        value: {requests: {cpu: 10m, memory: 160Mi}, limits: {memory: 384Mi}}
+        value: {requests: {cpu: 40m, memory: 160Mi}, limits: {memory: 384Mi}}
   - path: sidecar.yaml
     target: {kind: Deployment, name: budapp|budcluster}

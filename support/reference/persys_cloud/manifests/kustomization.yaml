@@ -14,3 +14,9 @@ components:
 labels:
   - pairs: {app.kubernetes.io/part-of: persys-cloud}
     includeTemplates: true
+patches:
+  - target: {kind: Deployment, name: prow-scheduler}   # it uses that much at rest
+    patch: |-
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/requests/cpu
+        value: 40m
