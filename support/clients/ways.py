@@ -25,30 +25,36 @@ _NO_ENTRY = 2  # exit code of getent when nobody told an address
 # Arguments: seconds, attempts at once, then four words for each attempt: how, host, port, path. One line per attempt,
 # in any order: number, microseconds, exit code, what was said. `sql` asks whether encryption is offered, the first
 # question of every client; `redis` says PING.
+# The script shares the CPU request of the server in its container, so it starts as few processes as it can: on a
+# busy node they would slow that server down, and their start would count as the target's delay.
 _SCRIPT = r"""
+export LC_ALL=C
 within=$1 at_once=$2; shift 2
-one() {
+talk() {
+    exec 3<>"/dev/tcp/$2/$3" || exit 1
     case $1 in
-        name) timeout "$within" getent ahostsv4 "$2" ;;
-        http|https) curl -s -S -k -o /dev/null -w '%{http_code}' --max-time "$within" "$1://$2:$3$4" ;;
-        *) timeout "$within" bash -c '
-            exec 3<>"/dev/tcp/$2/$3" || exit 1
-            case $1 in
-                sql) printf "\0\0\0\010\004\322\026\057" >&3; IFS= read -r -N 1 said <&3; echo "$said" ;;
-                redis) printf "PING\r\n" >&3; IFS= read -r said <&3; echo "$said" ;;
-            esac' way "$@" ;;
+        sql) printf '\0\0\0\010\004\322\026\057' >&3; IFS= read -r -N 1 said <&3 ;;
+        redis) printf 'PING\r\n' >&3; IFS= read -r said <&3 ;;
     esac
+    echo "$said"
 }
-number=0
-while [ $# -gt 0 ]; do
-    while [ "$(jobs -rp | wc -l)" -ge "$at_once" ]; do wait -n; done
-    (
-        begin=$EPOCHREALTIME
-        said=$(one "$1" "$2" "$3" "$4" 2>&1); code=$?
-        spent=$((${EPOCHREALTIME/./} - ${begin/./}))
-        printf '%d %d %d %s\n' "$number" "$spent" "$code" "$(printf %s "$said" | tr -d '\000\r' | head -n 1)"
-    ) &
-    number=$((number + 1)); shift 4
+one() {
+    local begin=${EPOCHREALTIME/./} said= spent= code
+    case $1 in
+        name) said=$(exec timeout "$within" getent ahostsv4 "$2" 2>&1); code=$? ;;
+        http|https)
+            said=$(exec curl -sSk -o /dev/null -w '%{http_code}\n%{time_total}' -m "$within" "$1://$2:$3$4" 2>&1)
+            code=$?
+            [[ $said =~ ([0-9]+)\.([0-9]{6})$ ]] && spent=${BASH_REMATCH[1]}${BASH_REMATCH[2]} ;;
+        *)
+            exec 4< <(talk "$@" 2>&1)
+            IFS= read -r -d '' -t "$within" -u 4 said
+            if [ $? -gt 128 ]; then kill -9 $!; wait $!; code=124; else wait $!; code=$?; fi ;;
+    esac
+    echo "$number ${spent:-$((${EPOCHREALTIME/./} - begin))} $code ${said%%[$'\r\n']*}"
+}
+for ((lane = 0; lane < at_once; lane++)); do
+    for ((number = lane; number * 4 < $#; number += at_once)); do one "${@:number * 4 + 1:4}"; done &
 done
 wait
 """
