@@ -8,6 +8,7 @@ import subprocess
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 from dataclasses import dataclass
 
 import yaml
@@ -16,7 +17,7 @@ from support.errors import ExitCode, Refusal
 from support.limits import patiently
 from support.platforms.base import ImageArchive
 from support.platforms.commands import CommandFailed
-from support.platforms.embedded import addons, kubeadm, readiness, seed
+from support.platforms.embedded import addons, kubeadm, readiness, seed, thin_archive
 from support.platforms.embedded.layout import HERE, Node
 from support.platforms.embedded.nodes import Machines
 from support.platforms.embedded.routes import Route
@@ -88,13 +89,15 @@ class Cluster:
         return took
 
     def _import(self, node: Node, archive: ImageArchive) -> None:
-        """Clearing away what an image before has left may take a layer that this one was about to use."""
-        command = ["ctr", "--namespace", "k8s.io", "images", "import", f"/opt/archives/{archive.path.name}"]
-        for left in range(_IMPORTS - 1, -1, -1):
+        """containerd may collect a layer of a replaced image that this one was about to use: then all are sent."""
+        thin = thin_archive.for_store(archive.path, self.machines.folders.node(node) / "containerd")
+        command = ["ctr", "--namespace", "k8s.io", "images", "import"]
+        for attempt in range(1, _IMPORTS + 1):
             try:
-                self._in(node, *command, within=None)
+                with thin if attempt == 1 else nullcontext(archive.path.name) as name:
+                    self._in(node, *command, f"/opt/archives/{name}", within=None)
             except CommandFailed as error:
-                if not left or "parent snapshot" not in str(error):
+                if attempt == _IMPORTS or not any(lost in str(error) for lost in ("parent snapshot", "not found")):
                     raise
             else:
                 return

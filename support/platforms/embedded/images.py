@@ -76,7 +76,8 @@ def build_store(folders: Folders) -> Podman:
 
 def _debian(target: Path, variant: str, packages: Sequence[str]) -> None:
     unsynced = "--dpkgopt=force-unsafe-io"  # an interrupted build is thrown away anyway
-    flags = ["--quiet", f"--variant={variant}", f"--include={','.join(packages)}", unsynced, *SLIM]
+    untranslated = '--aptopt=Acquire::Languages "none"'  # two fifths of every `apt-get update` in an image
+    flags = ["--quiet", f"--variant={variant}", f"--include={','.join(packages)}", unsynced, untranslated, *SLIM]
     run(["mmdebstrap", *flags, DEBIAN, target])
 
 

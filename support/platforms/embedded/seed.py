@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Sequence
+from contextlib import ExitStack
 from pathlib import Path
 
 from support.platforms.base import ImageArchive
 from support.platforms.commands import run
+from support.platforms.embedded import thin_archive
 from support.platforms.embedded.cache import build_once, digest, keep_newest
 from support.platforms.embedded.layout import RUN_DIR, Folders
 from support.platforms.embedded.podman import Podman
@@ -53,8 +55,10 @@ def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders, like: S
         podman = Podman(root=folders.cache / "seeding", run_root=RUN_DIR / "seeding")
         mounts = ["--volume", f"{unfinished}:/var/lib/containerd", "--volume", f"{folders.archives}:/opt/archives:ro"]
         flags = ["--rm", "--privileged", "--network", "none", "--tmpfs", "/run:exec", "--tmpfs", "/tmp:exec"]  # noqa: S108
-        names = [archive.path.name for archive in archives if not (unfinished / mark(archive)).exists()]
-        podman("run", *flags, *mounts, "--rootfs", f"{root}:O", "bash", "-c", IMPORT, "seed", *names, within=None)
+        lacking = [archive.path for archive in archives if not (unfinished / mark(archive)).exists()]
+        with ExitStack() as files:
+            names = [files.enter_context(thin_archive.for_store(path, unfinished)) for path in lacking]
+            podman("run", *flags, *mounts, "--rootfs", f"{root}:O", "bash", "-c", IMPORT, "seed", *names, within=None)
         for archive in archives:
             (unfinished / mark(archive)).touch()
 

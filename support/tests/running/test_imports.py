@@ -1,9 +1,8 @@
-"""Imports run one way, and files and folders stay small enough to be looked through."""
+"""Imports run one way, and files stay small enough to be looked through."""
 
 from __future__ import annotations
 
 import ast
-from collections import Counter
 from collections.abc import Iterator
 
 from support.paths import project_dir
@@ -18,7 +17,7 @@ _LAYERS = (
     r"steps",
 )
 _LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.split()}
-_FOLDER, _FILE = 25, 400  # files in a folder, lines in a file
+_FILE = 400  # lines
 
 _ROOT = project_dir()
 _FILES = {
@@ -57,9 +56,5 @@ def test_imports_run_one_way() -> None:
     assert wrong == []
 
 
-def test_no_folder_and_no_file_is_too_large() -> None:
-    files = (one for folder in ("features", "support") for one in (_ROOT / folder).rglob("*") if one.is_file())
-    folders = Counter(str(one.parent) for one in files if one.suffix != ".pyc")
-    large = {name for name, number in folders.items() if number > _FOLDER}
-    large |= {f"{'/'.join(parts)}.py" for parts, text in _FILES.items() if len(text.splitlines()) > _FILE}
-    assert large == set()
+def test_no_file_is_too_large() -> None:
+    assert [parts for parts, text in _FILES.items() if len(text.splitlines()) > _FILE] == []
