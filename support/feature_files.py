@@ -7,6 +7,7 @@ import contextlib
 import io
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -90,11 +91,25 @@ def read(file: Path, language: str | None = None) -> Any:
         raise Unreadable(file, 1, str(error.strerror)) from error
 
 
+def shared(file: Path, language: str = "en") -> Any:
+    """Like `read`, but parsed once for all callers, who must neither run nor change the feature."""
+    try:
+        return _parsed(file, language, file.read_bytes(), Path.cwd())
+    except OSError as error:
+        raise Unreadable(file, 1, str(error.strerror)) from error
+
+
+@lru_cache(maxsize=1024)
+def _parsed(file: Path, language: str, _content: bytes, _cwd: Path) -> Any:
+    """behave keeps locations relative to the working directory, so that is a part of the key."""
+    return read(file, language)
+
+
 def features_of(folder: Path | None = None) -> Iterator[tuple[Path, Any]]:
-    """The features below a folder (default: the project's) with their files; what cannot be read is left out."""
+    """The `shared` features below a folder (default: the project's) with their files, except unreadable ones."""
     for file in _files(folder):
         try:
-            feature = read(file)
+            feature = shared(file)
         except Unreadable:
             continue
         if feature is not None:
@@ -105,7 +120,7 @@ def unreadable(folder: Path | None = None) -> Iterator[Unreadable]:
     """Those files below a folder that `features_of` leaves out."""
     for file in _files(folder):
         try:
-            read(file)
+            shared(file)
         except Unreadable as why:
             yield why
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from copy import deepcopy
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
@@ -192,7 +193,7 @@ def _planned(
 ) -> tuple[list[Scenario], dict[str, list[str]]]:
     """The scenarios that would run, and reason -> promises of those that would not."""
     asked, today = Needs(cluster, platform, profile), datetime.now(UTC).date()
-    features = for_every_subject([feature for _, feature in features_of()], {name: profile})
+    features = for_every_subject([deepcopy(feature) for _, feature in features_of()], {name: profile})
     scenarios = [
         (str(feature.name), {str(tag) for tag in one.effective_tags})
         for feature in features

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from itertools import chain, islice
 from pathlib import Path
 from typing import Any
@@ -20,7 +21,7 @@ from support.profiles.promised import idle_limits, misfitting_limits
 from support.profiles.variables import substituted
 from support.yaml_files import Unreadable
 
-__all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names"]
+__all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names", "shipped_and_chosen"]
 
 USUAL = "jewelry-shop"
 
@@ -55,6 +56,13 @@ def load_profile(name: str) -> Profile:
     if found := list(islice(chain(others, misfitting_limits(profile.limits)), MOST_TOLD + 1)):
         raise _refusal(file, found)
     return profile.model_copy(update={"own": profile.own | own})
+
+
+def shipped_and_chosen(system: str = "") -> Iterator[Profile]:
+    """The profiles that are shipped, and those of this run; for the name of a shipped system only its own."""
+    for name in [system] if system in known_profiles() else {*known_profiles(), *profile_names()}:
+        with suppress(Refusal):  # the run is refused with it in a moment, by whoever needs the profile
+            yield load_profile(name)
 
 
 def _mistakes_in_promises(body: Any) -> Iterable[str]:

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from typing import TypeVar
 
@@ -23,8 +22,7 @@ from support.components.sales import Sale
 from support.components.victims import Victim, general
 from support.components.web import visitors
 from support.components.workloads import rollout
-from support.errors import Refusal
-from support.profiles import Profile, known_profiles, load_profile, profile_names
+from support.profiles import shipped_and_chosen
 from support.systems.bud_stack import victims as bud_stack_victims
 from support.systems.bud_stack import words as bud_stack
 from support.systems.hello_dd import victims as hello_dd_victims
@@ -185,13 +183,6 @@ def closed_lists(system: str = "") -> dict[str, dict[str, object]]:
             told = words if isinstance(words, Mapping) else {word: word for word in words}
             found.setdefault(kind, {}).update(told)
     return found
-
-
-def shipped_and_chosen(system: str = "") -> Iterator[Profile]:
-    """The profiles that are shipped, and those of this run; for the name of a shipped system only its own."""
-    for name in [system] if system in _WORDS else {*known_profiles(), *profile_names()}:
-        with contextlib.suppress(Refusal):  # the run is refused with it in a moment, by whoever needs the profile
-            yield load_profile(name)
 
 
 def parts(system: str = "") -> dict[str, str]:

@@ -13,11 +13,10 @@ from behave.step_registry import StepRegistry
 from support.errors import ExitCode, Refusal
 from support.evidence.labels import system_of
 from support.feature_files import features_of
-from support.profiles import Profile, known_profiles, load_profile
+from support.profiles import Profile, known_profiles, load_profile, shipped_and_chosen
 from support.profiles.promised import whole_words
 from support.profiles.subject import CALLED, about
 from support.running.order import is_chosen
-from support.running.vocabulary import shipped_and_chosen
 
 # Each Given and When of these files stops a part, changes its settings, size or release, or overruns it with customers.
 _HARMFUL = {"failure_steps.py", "release_steps.py", "capacity_steps.py", "svetu_rollout_steps.py"}

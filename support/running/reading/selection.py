@@ -15,7 +15,7 @@ from behave.tag_expression.parser import TagExpressionError
 
 from support.errors import ExitCode, Refusal
 from support.evidence.labels import name_of
-from support.feature_files import Unreadable, features_of, read, text_of
+from support.feature_files import Unreadable, features_of, shared, text_of
 from support.paths import project_dir
 from support.running.reading import mistakes
 from support.running.tags import refuse_unknown_tags, spelt_out
@@ -73,7 +73,7 @@ def locations(config: Any, say: Callable[[str], object]) -> list[Any]:
     for places in by_file.values():
         file = Path(places[0].filename).absolute()
         try:
-            feature = read(file, config.lang)
+            feature = shared(file, config.lang)
         except Unreadable as why:
             if may_be_meant(file, config):
                 remedy = "Mend it, or name the files or tags to run without it."
