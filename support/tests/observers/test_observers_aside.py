@@ -67,6 +67,7 @@ def test_a_lost_process_leaves_its_attempts_unknown_and_sends_nothing_more() -> 
             os.kill(made._process.pid, signal.SIGKILL)
             assert (await hanging).outcome == "info"
             assert (await made.attempt(1)).outcome == "fail"
+            await made._process.wait()  # or `close` may reap it before asyncio does, which then reports 255
             await ended(made)
 
     in_time(work())

@@ -10,7 +10,7 @@ import pytest
 from ref_testing import HERE, PYTHON, free_port, surroundings, until
 
 HOME = Path(__file__).parents[1]
-_PACKAGES = ("amqp==", "kombu==", "packaging==", "redis==", "vine==")
+_PACKAGES = ("amqp==", "async-timeout==", "kombu==", "packaging==", "redis==", "vine==")
 _WORKER = """
 import runpy, sys
 from kombu import Connection
