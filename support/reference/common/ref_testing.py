@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import atexit
+import hashlib
 import os
 import shutil
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -23,6 +22,7 @@ HERE = "127.0.0.1"
 PYTHON = Path(sys.base_prefix, "bin", "python3")  # the one of the tests would bring their packages along
 LONGEST_S = 60.0  # for a program to start or to end on a busy machine; a second is usual
 LOOK_S = 0.05  # between two looks at something that takes its time
+_SHARED = Path(sys.prefix, "reference-packages")  # installed and compiled once for all workers of pytest
 T = TypeVar("T")
 
 
@@ -49,24 +49,17 @@ def surroundings(*lists: Path) -> dict[str, str]:
     return {
         "PATH": os.environ["PATH"],
         "PYTHONPATH": ":".join(map(str, [*packages, COMMON])),
-        "PYTHONPYCACHEPREFIX": str(_folder() / "compiled"),  # the next program starts sooner; the project stays clean
+        "PYTHONPYCACHEPREFIX": str(_SHARED / "compiled"),  # the next program starts sooner; the project stays clean
     }
-
-
-@cache
-def _folder() -> Path:
-    """Gone when the tests end."""
-    folder = tempfile.TemporaryDirectory(prefix="reference-packages-")
-    atexit.register(folder.cleanup)
-    return Path(folder.name)
 
 
 @cache
 def _installed(requirements: Path) -> Path:
     uv = os.environ.get("UV") or shutil.which("uv")
     assert uv, "uv is missing: run the tests with `.ci/uv run pytest`"
-    folder = Path(tempfile.mkdtemp(dir=_folder()))
+    folder = _SHARED / hashlib.sha256(requirements.read_bytes()).hexdigest()[:12]
     flags = ["--quiet", "--no-deps", "--only-binary", ":all:", "--no-compile-bytecode"]
+    # uv locks the folder, and leaves alone what is installed there.
     subprocess.run(
         [uv, "pip", "install", *flags, "--python", PYTHON, "--target", folder, "-r", requirements], check=True
     )

@@ -17,10 +17,11 @@ from support.platforms.embedded.platform import EmbeddedPlatform
 from support.tests.acceptance import first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run
 
-pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
+pytestmark = pytest.mark.acceptance
 
 
 @pytest.mark.around
+@pytest.mark.every_time
 def test_the_first_command_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
     began, folders = time.time(), EmbeddedPlatform().folders
     ran = run("bash", "-c", first_report.first_screen()[0], env={"KUBECONFIG": None})
@@ -44,12 +45,14 @@ def test_two_ups_at_once_do_not_hurt_each_other(run: Run) -> None:
     assert [up.result().code for up in ups] == [0, 0]
 
 
+@pytest.mark.every_time
 def test_status_and_kubectl_answer(run: Run) -> None:
     assert "embedded: ready" in run(HOLDFAST, "status").text
     nodes = json.loads(run(HOLDFAST, "kubectl", "get", "nodes", "-o", "json").text)["items"]
     assert [node["metadata"]["name"] for node in nodes] == ["holdfast-1", "holdfast-2", "holdfast-3"]
 
 
+@pytest.mark.every_time
 def test_nothing_of_the_cluster_can_leak_out() -> None:
     """No packet is sent: the kernel is asked where it would send one."""
     machines = EmbeddedPlatform()._machines()

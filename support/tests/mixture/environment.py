@@ -4,7 +4,6 @@ import os
 from typing import Any
 from unittest.mock import MagicMock
 
-from support import lifecycle
 from support.errors import ExitCode, Refusal
 from support.evidence.attach import attach_text
 from support.evidence.formatter import also_checked, report_run_error
@@ -77,6 +76,8 @@ def after_step(context: Any, step: Any) -> None:
         raise RuntimeError("evidence could not be kept")
     if "life.refused" in context.scenario.tags:
         refusal = Refusal("The cluster takes this run for dead.", "Start it again.", ExitCode.MISSING_RIGHT)
+        from support import lifecycle  # a second of every start, and few runs come here
+
         lifecycle.judge(MagicMock(demand_life=MagicMock(side_effect=refusal)), step)
 
 

@@ -181,6 +181,7 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
 ) -> None:
     monkeypatch.setattr(profiles, "read", _READ_ONCE)
     monkeypatch.setattr(run, "behave", _child)
+    monkeypatch.setattr(run.report, "install", lambda: None)
     monkeypatch.setattr(places, "new_run_dir", lambda _: home)
     monkeypatch.setattr(EmbeddedPlatform, "up", lambda *_: None)
     monkeypatch.setattr(delivery, "deliver", lambda *_: None)
