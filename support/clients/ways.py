@@ -36,7 +36,7 @@ talk() {
         sql) printf '\0\0\0\010\004\322\026\057' >&3; IFS= read -r -N 1 said <&3 ;;
         redis) printf 'PING\r\n' >&3; IFS= read -r said <&3 ;;
     esac
-    echo "$said"
+    echo "=$said"
 }
 one() {
     local begin=${EPOCHREALTIME/./} said= spent= code
@@ -49,7 +49,9 @@ one() {
         *)
             exec 4< <(talk "$@" 2>&1)
             IFS= read -r -d '' -t "$within" -u 4 said
-            if [ $? -gt 128 ]; then kill -9 $!; wait $!; code=124; else wait $!; code=$?; fi ;;
+            if [ $? -gt 128 ]; then kill -9 $!; code=124; elif [[ $said == =* ]]; then code=0; else code=1; fi
+            said=${said#=}
+            wait $! ;; # leaves process 1 no orphan; the status that bash tells here is not reliable
     esac
     echo "$number ${spent:-$((${EPOCHREALTIME/./} - begin))} $code ${said%%[$'\r\n']*}"
 }

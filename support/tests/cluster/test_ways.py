@@ -81,3 +81,9 @@ def test_silence_ends_at_the_limit_before_and_after_connecting():
     with socket.create_server((HOME, 0), backlog=0) as silent:
         found = tried(silent.getsockname()[1], "redis", "sql", "redis", "http", "sql", within=0.3)
     assert {(one.outcome, one.said) for one in found} == {(Outcome.BLOCKED, "no answer in time")}
+
+
+def test_no_answer_is_lost_among_many_quick_ones(server):
+    """bash now and then loses the exit status of a process substitution."""
+    server.socket.listen(64)
+    assert {(one.outcome, one.said) for one in tried(server.port, *["redis"] * 1000)} == {(Outcome.ANSWERED, "+PONG")}
