@@ -80,6 +80,8 @@ def known_causes(system: Installation) -> list[str]:
     found: list[str] = []
     for area in ("parts", "addresses", "entrance", "growth", "pause", "fences"):
         try:
+            if area == "growth":  # without any metrics API its scenarios are skipped, and it explains no other
+                system.cluster.get("apiservices", _METRICS)
             found += diagnose(system, area).causes
         except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
             continue

@@ -273,3 +273,10 @@ def test_an_ingress_that_leads_nowhere_is_a_cause(name: str, port: dict[str, obj
         {"metadata": {"name": "front"}, "spec": {"ports": [{"name": "http", "port": 80}]}}
     ]
     assert [one for one in diagnosis.known_causes(system) if "Ingress" in one] == ([told] if told else [])
+
+
+def test_a_metrics_api_that_was_never_installed_is_no_cause_of_other_trouble() -> None:
+    system = shop(conditions=[NO_FIGURES])
+    del system.cluster.objects["apiservices", "v1beta1.metrics.k8s.io"]
+    assert diagnosis.known_causes(system) == diagnosis.known_causes(shop())
+    assert "autoscaler has no metrics" in diagnosis.diagnose(system, "growth").causes[0]
