@@ -78,6 +78,7 @@ def customers_waited_longer(context: BehaveContext, least: Duration, most: Durat
 def site_was_never_away_for_longer(context: BehaveContext, site: str, gap: Duration) -> None:
     """At no time was everybody turned away for so long."""
     seen = served.served(context.world)
+    context.world.traffic.promised_gap = float(gap)
     expect(seen, served.were_never_all_refused_for(gap), f"The {site} served nobody for longer than {gap}")
 
 

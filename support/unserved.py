@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from math import inf
 
 from support.components.traffic import Traffic
@@ -24,6 +25,8 @@ def outages_of(traffic: Traffic) -> list[Outage]:
     for probe in dict.fromkeys((traffic.leading, *traffic.beside, *traffic.groups)):
         attempts = [traffic.noticed(one) for one in journal.attempts(probe) if one.start >= journal.steady_since]
         found.append(_outages(traffic.all_titles.get(probe, traffic.who), attempts, min(journal.marks.values())))
+    if len(found) == 1:  # the promise is about all customers together, not about the worst of several probes
+        return [replace(one, promised=traffic.promised_gap) for one in found[0]]
     return max(filter(None, found), key=lambda own: (own[0].most is None, own[0].least, own[0].most or 0), default=[])
 
 

@@ -64,6 +64,7 @@ class Traffic:
     members: Workload | None = None  # who confirms, where that is told by address only
     names: dict[str, str] = field(default_factory=dict)  # by address: of those members that were seen
     groups: Mapping[str, str] = field(default_factory=dict)  # probe -> whose it is, where each group is judged alone
+    promised_gap: float | None = None  # seconds for which a sentence has allowed that nobody is served
 
     # What only customers of a system can do.
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections import Counter
 from dataclasses import dataclass, field
+from unittest.mock import MagicMock
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -14,7 +15,7 @@ from support.observers import verdicts
 from support.observers.attempts import Attempt, Lateness, Outcome
 from support.observers.downtime import Moment, back_since, downtime, longest_gap
 from support.observers.ledger import StoredRow, compare
-from support.unserved import _outages
+from support.unserved import _outages, outages_of
 
 seeded = settings(derandomize=True, database=None, deadline=None, max_examples=120)
 FAULT, ROUNDING = 3.0, 1e-9
@@ -186,3 +187,12 @@ def test_no_red_result_is_ever_part_of_a_green_run(told: list[Result]) -> None:
     statuses = Counter(one.status for one in told)
     assert sum(one.status in RED for one in (*verdict.checks, *verdict.around)) == sum(statuses[one] for one in RED)
     assert not verdict.green or (statuses["passed"] and statuses.keys().isdisjoint(RED))
+
+
+def test_an_observed_outage_has_the_limit_of_its_sentence() -> None:
+    attempts = [Attempt("looks", at, at, at, at + 0.1, "fail" if at == 2 else "ok") for at in range(5)]
+    journal = MagicMock(interrupted=False, marks={"fault": 1.5}, steady_since=0, attempts=lambda _: attempts)
+    traffic = MagicMock(journal=journal, beside=(), groups={}, noticed=lambda one: one, promised_gap=1.0)
+    assert [one.promised for one in outages_of(traffic)] == [1.0]
+    traffic.beside = ["sales"]
+    assert [one.promised for one in outages_of(traffic)] == [None]
