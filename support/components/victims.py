@@ -37,15 +37,21 @@ class Victim:
 
     def lose(self, world: World, loss: str) -> None:
         """Lets it happen once. Raises Unknown with what is possible when this is not."""
-        if loss not in self.losses:
-            raise Unknown(self._possible(loss))
+        if why := self.impossible(loss=loss):
+            raise Unknown(why)
         self.losses[loss](world)
 
     def suffer(self, world: World, trouble: str, seconds: float) -> None:
         """Lets it last for so long. Raises Unknown with what is possible when this is not."""
-        if trouble not in self.troubles:
-            raise Unknown(self._possible(f"{trouble} for some time"))
+        if why := self.impossible(trouble=trouble):
+            raise Unknown(why)
         self.troubles[trouble](world, seconds)
+
+    def impossible(self, loss: str = "", trouble: str = "") -> str:
+        """Why this loss or trouble cannot happen to it; empty when it can."""
+        if loss and loss not in self.losses:
+            return self._possible(loss)
+        return self._possible(f"{trouble} for some time") if trouble and trouble not in self.troubles else ""
 
     def fates(self) -> list[str]:
         """Everything that can happen to it."""

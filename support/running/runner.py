@@ -29,7 +29,7 @@ from support.running.reading import mistakes, selection
 from support.running.reading.spelling import respell
 from support.running.subjects import subject_of
 from support.running.tags import refuse_unknown, refuse_unknown_tags, spelt_out, tags_in
-from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
+from support.running.written import impossible_faults, refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
@@ -129,6 +129,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _try_out(self) -> bool:
         """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
+        mistakes.refuse(impossible_faults(filter(_is_due, self._chosen()), the_step_registry))
         summaries = [one for one in self.config.reporters if isinstance(one, SummaryReporter)]
         self.config.reporters[:] = [one for one in self.config.reporters if one not in summaries]
         failed = bool(super().run_model())
@@ -170,12 +171,15 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _refuse_unknown_sentences(self) -> None:
         """Found only when its turn has come, one would cost the faults before it."""
         promised = (one for one in self._chosen() if not subject_of(one.feature).missing)
-        run = (one for one in promised if not any(map(_PUT_OFF.fullmatch, one.effective_tags)))
-        steps = (step for one in run for step in one.all_steps)
+        steps = (step for one in filter(_is_due, promised) for step in one.all_steps)
         self.undefined_steps.extend(step for step in steps if not the_step_registry.find_step_definition(step))
         if self.undefined_steps:
             self._tell_unknown_sentences()
             raise Refusal(f"{self.undefined_steps[0].location}: {_UNKNOWN}", "No scenario was run.", ExitCode.USAGE)
+
+
+def _is_due(scenario: Any) -> bool:
+    return not any(map(_PUT_OFF.fullmatch, scenario.effective_tags))
 
 
 def refuse_foreign_start(runner: object, home: Path) -> None:

@@ -51,6 +51,18 @@ def refuse_hidden_harm(features: Iterable[Any], config: Any, known: StepRegistry
                 )
 
 
+def impossible_faults(scenarios: Iterable[Any], known: StepRegistry) -> Iterator[str]:
+    """A sentence for each step that joins a victim with a fault that only other victims have."""
+    from support.components.victims import Victim  # the steps have loaded it; an early refusal must not wait for it
+
+    for step in (step for scenario in scenarios for step in scenario.all_steps if step.step_type == "when"):
+        match = known.find_match(step)
+        told = {one.name: one.value for one in match.arguments or ()} if match else {}
+        victim = told.get("victim")
+        if isinstance(victim, Victim) and (why := victim.impossible(told.get("loss", ""), told.get("trouble", ""))):
+            yield f"{step.location}: {why}."
+
+
 def refuse_foreign_parts(features: Iterable[Any], config: Any, known: StepRegistry) -> None:
     """Raises Refusal for the first chosen sentence about a part that only other systems have.
 

@@ -141,3 +141,15 @@ def test_what_somebody_calls_a_part_of_their_own_is_an_ordinary_word_for_others(
     text = TEXT.replace("the database crashes", "the database crashes\n    Given customers are looking up their orders")
     feature = parse_feature(text, filename="features/hello-dd/my.feature")
     refuse_foreign_parts([feature], Configuration([], load_config=False), known())
+
+
+def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path) -> None:
+    faults = ["an instance of the website crashes", "the release freezes for 5 seconds", "the leading database crashes"]
+    scenarios = [f"  @disruptive\n  Scenario: {one}\n    When {one}\n" for one in faults]
+    (tmp_path / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
+    command = [sys.executable, "-m", "behave", "--dry-run", "features/web", str(tmp_path / "my.feature")]
+    ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=False)
+    assert ended.returncode == ExitCode.USAGE, ended.stdout + ended.stderr
+    first, second = ended.stderr.splitlines()
+    assert f"my.feature:4: no step can make sure that {faults[0]}; possible is that it is killed without" in first
+    assert "my.feature:7: " in second
