@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from support import locks, platforms
 from support.errors import ExitCode, Refusal
 from support.evidence.console import print_anything
+from support.paths import project_dir
 from support.platforms.commands import CommandFailed
 from support.platforms.optional import ADDABLE
 from support.progress import Steps
@@ -69,6 +70,13 @@ def _down(options: argparse.Namespace) -> int:
         for one in unwanted:
             with steps.step(f"removing {one.name}", usually_s=20):
                 delivery.remove(one, platform)
+    return ExitCode.OK
+
+
+def _load(options: argparse.Namespace) -> int:
+    from support.platforms.embedded import platform, user_images
+
+    user_images.load(options.file, platform.EmbeddedPlatform())
     return ExitCode.OK
 
 
@@ -202,10 +210,15 @@ def _profile(options: argparse.Namespace) -> int:
 
 
 def _steps(options: argparse.Namespace) -> int:
+    from support.profiles import profile_names
+
     formatter = "support.running.step_catalogue:StepCatalogue"
     words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", "features"]
     words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
-    told = subprocess.run([sys.executable, "-m", "behave", *words], stdout=subprocess.PIPE, text=True, check=False)
+    command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
+    told = subprocess.run(
+        command, cwd=project_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
+    )
     lines = told.stdout.splitlines(keepends=True)  # behave names its runner first, which is no step
     sys.stdout.write("".join(line for line in lines if not line.startswith("USING RUNNER")))
     return told.returncode
@@ -262,6 +275,8 @@ def _parser() -> argparse.ArgumentParser:
     down = command("down", "remove the cluster; build results stay", _down).add_mutually_exclusive_group()
     down.add_argument("--purge", action="store_true", help="remove build results too")
     down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
+    load = command("load", "import container images into the nodes of the embedded cluster", _load)
+    load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
     command("status", "say how the cluster stands", _status)
     command("doctor", "say what is missing on this machine and how to get it", _doctor)
     # No word begins with this character, so that none is taken for an option of ours: all of them are kubectl's.

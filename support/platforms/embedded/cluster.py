@@ -91,16 +91,19 @@ class Cluster:
     def _import(self, node: Node, archive: ImageArchive) -> None:
         """containerd may collect a layer of a replaced image that this one was about to use: then all are sent."""
         thin = thin_archive.for_store(archive.path, self.machines.folders.node(node) / "containerd")
-        command = ["ctr", "--namespace", "k8s.io", "images", "import"]
         for attempt in range(1, _IMPORTS + 1):
             try:
                 with thin if attempt == 1 else nullcontext(archive.path.name) as name:
-                    self._in(node, *command, f"/opt/archives/{name}", within=None)
+                    self.import_file(node, name)
             except CommandFailed as error:
                 if attempt == _IMPORTS or not any(lost in str(error) for lost in ("parent snapshot", "not found")):
                     raise
             else:
                 return
+
+    def import_file(self, node: Node, name: str) -> None:
+        """Import a file of the folder of archives, which every node has mounted."""
+        self._in(node, "ctr", "--namespace", "k8s.io", "images", "import", f"/opt/archives/{name}", within=None)
 
     def _wait_for_containerd(self, node: Node) -> None:
         deadline = time.monotonic() + patiently(SOON)

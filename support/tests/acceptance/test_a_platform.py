@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from support.evidence import places
-from support.platforms.embedded import platform_images
+from support.platforms.embedded import images, platform_images
 from support.platforms.embedded.layout import BRIDGE, TEST_RANGE
 from support.platforms.embedded.platform import EmbeddedPlatform
 from support.tests.acceptance import first_report
@@ -97,3 +97,14 @@ def test_an_unknown_outside_name_is_refused_at_once(run: Run) -> None:
     )
     asked = run(HOLDFAST, "kubectl", "-n", "jewelry-shop", "exec", "deploy/django", "--", "python3", "-c", script)
     assert float(asked.text.strip().splitlines()[-1]) < 2.0, asked.text  # seconds; forwarding to nobody would take 6
+
+
+def test_an_image_of_the_user_reaches_every_node(run: Run, tmp_path) -> None:
+    platform, name = EmbeddedPlatform(), "localhost/of-a-user:1"
+    store, machines = images.build_store(platform.folders), platform._machines()
+    store("tag", f"{images.PREFIX}/pause:3.10.2", name)
+    store("save", "--output", tmp_path / "site.tar", name)
+    loaded = run(HOLDFAST, "load", str(tmp_path / "site.tar"))
+    assert loaded.code == 0, loaded.trouble
+    for node in machines.nodes:
+        assert name in machines.podman.exec(node.name, ["ctr", "--namespace", "k8s.io", "images", "list"])

@@ -11,9 +11,9 @@ from support.paths import project_dir
 
 
 def told(*about: str) -> list[list[str]]:
-    """The paragraphs of the answer, each with its lines."""
+    """The paragraphs of the answer, each with its lines; asked outside of the checkout."""
     command = [sys.executable, "-m", "support.cli", "steps", *about]
-    text = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
+    text = subprocess.run(command, cwd="/", capture_output=True, text=True, check=True).stdout
     return [entry.splitlines() for entry in text.strip().split("\n\n")]
 
 
