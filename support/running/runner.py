@@ -129,7 +129,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _try_out(self) -> bool:
         """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
-        mistakes.refuse(impossible_faults(filter(_is_due, self._chosen()), the_step_registry))
+        if "about" not in self.config.userdata:  # `holdfast steps` must still list what is possible
+            mistakes.refuse(impossible_faults(filter(_is_due, self._chosen()), the_step_registry))
         summaries = [one for one in self.config.reporters if isinstance(one, SummaryReporter)]
         self.config.reporters[:] = [one for one in self.config.reporters if one not in summaries]
         failed = bool(super().run_model())

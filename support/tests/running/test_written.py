@@ -153,3 +153,6 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     first, second = ended.stderr.splitlines()
     assert f"my.feature:4: no step can make sure that {faults[0]}; possible is that it is killed without" in first
     assert "my.feature:7: " in second
+    listing = ["--format", "support.running.step_catalogue:StepCatalogue", "-D", "about="]
+    listed = subprocess.run([*command, *listing], cwd=project_dir(), capture_output=True, text=True, check=False)
+    assert "an instance of the website: is killed without warning" in listed.stdout, listed.stderr
