@@ -1,15 +1,14 @@
-"""behave's hooks. Everything they do is in support.lifecycle."""
+"""behave's hooks. Everything they do is in holdfast.runner.lifecycle."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
-from support import lifecycle
-from support.errors import Refusal
-from support.running import again, needs, vocabulary
-from support.running.runner import refuse_foreign_start
-from support.running.subjects import subject_of
+from holdfast.base.errors import Refusal
+from holdfast.runner import lifecycle, needs, rerun, vocabulary
+from holdfast.runner.runner import refuse_foreign_start
+from holdfast.runner.subjects import subject_of
 
 vocabulary.register()
 
@@ -48,7 +47,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
 def after_step(context: Any, step: Any) -> None:
     """What a run finds counts only while the cluster knows that it lives."""
     needs.skip_if_told(context.scenario, step)
-    again.note_red_step(context.config, context.scenario, step)
+    rerun.note_red_step(context.config, context.scenario, step)
     lifecycle.judge(context.suite, step)
 
 

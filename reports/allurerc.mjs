@@ -1,4 +1,4 @@
-// Configuration of the report, read by support/evidence/report.py, which sets the variables used here.
+// Configuration of the report, read by support/holdfast/report/report.py, which sets the variables used here.
 // Allure 3 ignores categories.json among the results: the categories stand here.
 const { HOLDFAST_REPORT_NAME, HOLDFAST_REPORT_OUTPUT, HOLDFAST_REPORT_HISTORY, HOLDFAST_REPORT_APPEND } = process.env;
 
@@ -25,7 +25,7 @@ export default {
       },
     },
   },
-  // The label "concerns" is set by support/evidence/outcome.py.
+  // The label "concerns" is set by support/holdfast/report/outcome.py.
   categories: {
     rules: [
       { name: "Product: a promise is broken", matchers: { labels: { concerns: "product" } }, groupByMessage: true },

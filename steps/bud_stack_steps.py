@@ -7,23 +7,31 @@ from decimal import Decimal
 
 from hamcrest import less_than_or_equal_to
 
-from support.components import served
-from support.components.looked_up import Requests
-from support.components.refusals import is_refused_because
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.bud_stack import checks, customers, health
-from support.systems.bud_stack.accounts import guessing, passwords, secrecy, sessions, signing_up
-from support.systems.bud_stack.checks import nothing_wrong
-from support.systems.bud_stack.platform import BudStack, platform_of
-from support.systems.bud_stack.questions import asking, usage
-from support.systems.bud_stack.reasons import UNAVAILABLE
-from support.systems.bud_stack.work import messages, mistakes, orders, progress, suggestions, troubles, witnesses
-from support.systems.bud_stack.work.forms import Sight
-from support.systems.bud_stack.work.operating import Deed
-from support.waiting import SYSTEM_CLOCK
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks import served
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.inspection_results import Requests
+from holdfast.scenario.refusals import is_refused_because
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.bud_stack.binding import checks, customers, health
+from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, secrecy, sessions, signing_up
+from holdfast_examples.bud_stack.binding.checks import nothing_wrong
+from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
+from holdfast_examples.bud_stack.binding.questions import asking, usage
+from holdfast_examples.bud_stack.binding.reasons import UNAVAILABLE
+from holdfast_examples.bud_stack.binding.work import (
+    messages,
+    mistakes,
+    orders,
+    progress,
+    suggestions,
+    troubles,
+    witnesses,
+)
+from holdfast_examples.bud_stack.binding.work.forms import Sight
+from holdfast_examples.bud_stack.binding.work.operating import Deed
 
 
 @given("a customer has an account")

@@ -2,31 +2,31 @@
 
 from __future__ import annotations
 
-from support.components.autoscaler import load_peak, sizes
-from support.components.web import crowd
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.world import BehaveContext
+from holdfast.autoscaler import load_peak, sizes
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast.web import load_ramp
 
 
-@given("the application runs with as few instances as agreed")
-@given("the website runs with as few instances as agreed")
+@given("the application runs with as few instances as agreed", disruptive=True)
+@given("the website runs with as few instances as agreed", disruptive=True)
 def application_has_smallest_size(context: BehaveContext) -> None:
     """That is enough for quiet times; all of them are ready, and customers for a rush stand by."""
     load_peak.prepare(context.world)
 
 
-@when("a rush of customers comes for {span:Duration}")
+@when("a rush of customers comes for {span:Duration}", disruptive=True)
 def customers_rush(context: BehaveContext, span: Duration) -> None:
     """Many more customers than the smallest size can serve; each comes when he comes, whatever the others get."""
     context.world.things.put(load_peak.begin_peak(context.world, span))
 
 
-@when("the number of customers grows to {number:Count}")
+@when("the number of customers grows to {number:Count}", disruptive=True)
 def number_of_customers_grows(context: BehaveContext, number: int) -> None:
     """Each comes when he comes, whatever the others get, and none stays away because it is slow."""
-    context.world.things.put(crowd.come(context.world, number))
+    context.world.things.put(load_ramp.come(context.world, number))
 
 
 @then("the number of instances is as agreed again within {limit:Duration}")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from support.components.configuration import secrecy, uses
-from support.components.quota import capacity, quota
-from support.expect import expect
-from support.running.grammar import then, when
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.configuration import secrecy, uses
+from holdfast.quota import capacity, quota
+from holdfast.runner.grammar import then, when
+from holdfast.scenario.world import BehaveContext
 
 
 @when("a program that {demand:Demand} is started")
@@ -20,7 +20,7 @@ def program_is_started(context: BehaveContext, demand: str) -> None:
 @then("nothing of it remains")
 def nothing_of_it_remains(context: BehaveContext) -> None:
     """What was refused does not lie around."""
-    seen = context.world.things.get(quota.Newcomer)
+    seen = context.world.things.get(quota.AdmissionAttempt)
     expect(seen, quota.has_left_nothing(), "Something remains of a program that was refused")
 
 
@@ -28,7 +28,7 @@ def nothing_of_it_remains(context: BehaveContext) -> None:
 def program_gets_agreed_share(context: BehaveContext) -> None:
     """Who does not say what it needs gets what was agreed for that case."""
     matcher = quota.has_the_agreed_sizes(context.suite.profile)
-    expect(context.world.things.get(quota.Newcomer), matcher, "A program that says nothing gets another share")
+    expect(context.world.things.get(quota.AdmissionAttempt), matcher, "A program that says nothing gets another share")
 
 
 @then("at least {share:Percent} of every resource is left")

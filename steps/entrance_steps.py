@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from support.components import network_policies
-from support.components.web import certificates, entrances, request_logs
-from support.expect import expect
-from support.running.grammar import then, when
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.checks import network_policies
+from holdfast.runner.grammar import then, when
+from holdfast.scenario.world import BehaveContext
+from holdfast.web import certificates, ingress_nodes, request_logs
 
 
 @when("{number:Count} customers visit the shop under {name:Name}")
@@ -18,7 +18,7 @@ def customers_open_shop(context: BehaveContext, number: int, name: str) -> None:
 @when("customers visit the website through every entrance")
 def customers_visit_website(context: BehaveContext) -> None:
     """At each machine that lets customers in, ten for each instance; all must get the page of the public address."""
-    context.world.things.put(entrances.visit(context.world.installation))
+    context.world.things.put(ingress_nodes.visit(context.world.installation))
 
 
 @when("browsers check the certificate of the website at every entrance")

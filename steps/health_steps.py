@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from support.components.autoscaler import autoscaler
-from support.components.looked_up import Requests
-from support.components.web import logs, metrics, request_numbers
-from support.expect import expect
-from support.running.grammar import then
-from support.running.vocabulary import Duration
-from support.world import BehaveContext
+from holdfast.autoscaler import autoscaler
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import then
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.inspection_results import Requests
+from holdfast.scenario.world import BehaveContext
+from holdfast.web import logs, metrics, request_ids
 
 
 @then("all of this is counted exactly once")
@@ -58,23 +58,23 @@ def nobody_is_named(context: BehaveContext) -> None:
 def answers_have_their_numbers(context: BehaveContext) -> None:
     """Whoever calls support can say which request it was."""
     asked = context.world.things.latest(Requests)
-    expect(asked, request_numbers.keep_their_numbers(), "An answer does not have the number of its request")
+    expect(asked, request_ids.keep_their_numbers(), "An answer does not have the number of its request")
 
 
 @then("every answer has a new number")
 def answers_have_new_numbers(context: BehaveContext) -> None:
     """The number of its request could not be used."""
     asked = context.world.things.latest(Requests)
-    expect(asked, request_numbers.get_new_numbers(), "A number that nobody can use was kept")
+    expect(asked, request_ids.get_new_numbers(), "A number that nobody can use was kept")
 
 
 @then("the old number is in no log")
 def old_number_is_in_no_log(context: BehaveContext) -> None:
     """The request is there under its new number."""
-    request_numbers.demand_forgotten(context.world)
+    request_ids.demand_forgotten(context.world)
 
 
 @then("every request is in the log of the {part:Part}")
 def requests_are_logged(context: BehaveContext, part: str) -> None:
     """Under the number that came back with its answer."""
-    request_numbers.demand_logged(context.world, part)
+    request_ids.demand_logged(context.world, part)

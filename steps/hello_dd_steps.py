@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from support.components import incident, refusals
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.hello_dd import busy_day, health, orders, pages, reasons, reports
-from support.systems.hello_dd.store import Product, store_of
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario import incident, refusals
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports
+from holdfast_examples.hello_dd.binding.store import Product, store_of
 
 
 @given("{pieces:Pieces} of a product are in stock at {price:Money}")

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.jewelry_shop.sales import goods
-from support.systems.jewelry_shop.shop import shop_of
-from support.systems.jewelry_shop.sign_in import authentication, people, web_session
-from support.systems.jewelry_shop.store import Store
-from support.systems.jewelry_shop.tenants import attaching, isolation, side_by_side, suspension
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.jewelry_shop.binding.sales import goods
+from holdfast_examples.jewelry_shop.binding.shop import shop_of
+from holdfast_examples.jewelry_shop.binding.sign_in import authentication, people, web_session
+from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.tenants import attaching, isolation, side_by_side, suspension
 
 
 @when("the {person:Person} signs in")

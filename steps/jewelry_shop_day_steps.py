@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from decimal import Decimal
 
-from support.clients.answers import answered_within
-from support.components.comparison import has_no_differences
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.jewelry_shop.sales import books, concurrent_sales, goods, opening, prices, selling
-from support.systems.jewelry_shop.shop import shop_of
-from support.systems.jewelry_shop.store import Piece, Store
-from support.world import BehaveContext, World
+from holdfast.base.expect import expect
+from holdfast.clients.answers import answered_within
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.comparison import has_no_differences
+from holdfast.scenario.world import BehaveContext, World
+from holdfast_examples.jewelry_shop.binding.sales import books, concurrent_sales, goods, opening, prices, selling
+from holdfast_examples.jewelry_shop.binding.shop import shop_of
+from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
 
 @given('the shop "{company:Company}" is open')

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
-from support.components.postgres import replication_at_rest
-from support.components.postgres.failover import Failover
-from support.components.redis import durability
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.jewelry_shop import counters, customers, following, health_pages, logged_day, said_in_outage
-from support.systems.jewelry_shop.sales import baskets, exports, selling
-from support.systems.jewelry_shop.shop import shop_of
-from support.systems.jewelry_shop.sign_in import kept_session, web_session
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast.stores.postgres import replication_at_rest
+from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.redis import durability
+from holdfast_examples.jewelry_shop.binding import (
+    counters,
+    customers,
+    following,
+    health_pages,
+    logged_day,
+    said_in_outage,
+)
+from holdfast_examples.jewelry_shop.binding.sales import baskets, exports, selling
+from holdfast_examples.jewelry_shop.binding.shop import shop_of
+from holdfast_examples.jewelry_shop.binding.sign_in import kept_session, web_session
 
 
 @when("the salesperson opens many pages and makes some sales")

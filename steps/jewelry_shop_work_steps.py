@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.jewelry_shop.background import (
-    finished,
-    gold_price,
-    hung_worker,
-    queued_work,
-    valuations,
-)
-from support.systems.jewelry_shop.sales import receipts
-from support.systems.jewelry_shop.shop import shop_of
-from support.systems.jewelry_shop.store import Store
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.jewelry_shop.binding.background import finished, gold_price, hung_worker, queued_work, valuations
+from holdfast_examples.jewelry_shop.binding.sales import receipts
+from holdfast_examples.jewelry_shop.binding.shop import shop_of
+from holdfast_examples.jewelry_shop.binding.store import Store
 
 
 @given('"{company:Company}" has {number:Count} kinds of rings in stock')

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from support.components import leaders
-from support.components.calls import counted, order, pauses, traces
-from support.components.looked_up import Agreement, is_as_agreed
-from support.components.lookups import LookUp
-from support.evidence.attach import attach_text
-from support.expect import expect
-from support.running.grammar import then, when
-from support.running.vocabulary import Duration
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.calls import backoff, call_counts, order, traces
+from holdfast.checks.inspections import LookUp
+from holdfast.report.attach import attach_text
+from holdfast.runner.grammar import then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.inspection_results import Agreement, is_as_agreed
+from holdfast.scenario.world import BehaveContext
+from holdfast.stores import leaders
 
 
 @when("{subject:Subject} is looked up")
@@ -37,31 +37,31 @@ def every_answer_comes(context: BehaveContext, limit: Duration) -> None:
 @then("the {service:Part} was called {times:Times} for each request")
 def service_was_called(context: BehaveContext, service: str, times: int) -> None:
     """No call too many: a failed one is repeated as often as promised, and a list takes no more than one product."""
-    counted.demand_calls(context.world, service, times)
+    call_counts.demand_calls(context.world, service, times)
 
 
 @then("the {service:Part} was not called for any request")
 def service_was_left_alone(context: BehaveContext, service: str) -> None:
     """The answers were given without it."""
-    counted.demand_calls(context.world, service, 0)
+    call_counts.demand_calls(context.world, service, 0)
 
 
 @then("only the first {number:Count} requests reach the {service:Part}")
 def only_first_requests_arrive(context: BehaveContext, number: int, service: str) -> None:
     """It is called once for each of them, and the others are answered without it."""
-    counted.demand_first_only(context.world, service, number)
+    call_counts.demand_first_only(context.world, service, number)
 
 
 @then("the {service:Part} is given at most {limit:Duration} to answer")
 def service_is_given_at_most(context: BehaveContext, service: str, limit: Duration) -> None:
     """Each call tells it for how long its answer is waited for."""
-    counted.demand_deadline(context.world, service, limit)
+    call_counts.demand_deadline(context.world, service, limit)
 
 
 @then("the {service:Part} is tried again every {pause:Duration} until it works")
 def service_is_tried_again(context: BehaveContext, service: str, pause: Duration) -> None:
     """Nobody calls it in between, and as soon as it works it is used as before."""
-    pauses.demand_pauses(context.world, service, pause)
+    backoff.demand_pauses(context.world, service, pause)
 
 
 @then("the trace shows within {limit:Duration} how long each service took")
@@ -80,7 +80,7 @@ def there_is_one_leader(context: BehaveContext) -> None:
 def all_others_copy_it(context: BehaveContext) -> None:
     """Nobody is missing, nobody is behind, and whoever is to choose another leader knows everybody."""
     store, within = context.world.things.get(leaders.Leader).store, context.suite.limits.at_rest
-    context.world.eventually(store.unrest, leaders.all_follow(), within, "Not everybody copies the leader")
+    context.world.eventually(store.unsettled, leaders.all_follow(), within, "Not everybody copies the leader")
 
 
 @then("its loss would cost no confirmed data")

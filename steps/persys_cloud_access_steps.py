@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from support.components.refusals import Attempt
-from support.running.grammar import then, when
-from support.running.vocabulary import Duration
-from support.systems.persys_cloud.access import certificates, decoys, github, signatures, turned_down
-from support.systems.persys_cloud.cloud import cloud_of
-from support.world import BehaveContext, World
+from holdfast.runner.grammar import then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.world import BehaveContext, World
+from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, signatures, turned_down
+from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 
 @when("somebody sends {message:Message}")

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.persys_cloud.operating import (
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.persys_cloud.binding.operating import (
     announced,
     counts,
     leading,
@@ -18,7 +19,6 @@ from support.systems.persys_cloud.operating import (
     speed,
     trails,
 )
-from support.world import BehaveContext
 
 
 @given("workloads are running on every server")

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.persys_cloud import checks
-from support.systems.persys_cloud.cloud import cloud_of
-from support.systems.persys_cloud.workloads import (
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext, World
+from holdfast_examples.persys_cloud.binding import checks
+from holdfast_examples.persys_cloud.binding.cloud import cloud_of
+from holdfast_examples.persys_cloud.binding.workloads import (
     bystanders,
     details,
     faulty,
@@ -20,8 +21,7 @@ from support.systems.persys_cloud.workloads import (
     sights,
     stories,
 )
-from support.systems.persys_cloud.workloads.kinds import Kind
-from support.world import BehaveContext, World
+from holdfast_examples.persys_cloud.binding.workloads.kinds import Kind
 
 
 @given("{kind:Ordered} is running")

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from support.components import readiness, services, volumes
-from support.components.web import request_logs
-from support.components.workloads import restarts, workloads
-from support.expect import expect
-from support.running.grammar import then, when
-from support.running.vocabulary import Duration
-from support.waiting import throughout
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.base.waiting import throughout
+from holdfast.checks import volumes
+from holdfast.runner.grammar import then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario import services, workloads
+from holdfast.scenario.world import BehaveContext
+from holdfast.web import request_logs
+from holdfast.workloads import readiness, restarts
 
 
 @then("every part was running within {limit:Duration} after the installation")

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from support.components import completeness, fault_injection, nodes, served, single_roles
-from support.components.comparison import Compared, has_no_differences
-from support.components.incident import keeps_the_promise
-from support.components.postgres import failover, leadership, ledger, rejoin
-from support.components.postgres.failover import Failover
-from support.components.redis import failover as master_failover
-from support.components.web import written
-from support.components.workloads import hung_instance
-from support.expect import expect
-from support.running.grammar import then
-from support.running.vocabulary import Duration
-from support.waiting import Deadline
-from support.world import BehaveContext, World
+from holdfast.base.expect import expect
+from holdfast.base.waiting import Deadline
+from holdfast.checks import completeness, nodes, served
+from holdfast.runner.grammar import then
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario import fault_injection
+from holdfast.scenario.comparison import Compared, has_no_differences
+from holdfast.scenario.incident import keeps_the_promise
+from holdfast.scenario.world import BehaveContext, World
+from holdfast.stores import single_roles
+from holdfast.stores.postgres import failover, leadership, ledger, rejoin
+from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.redis import failover as master_failover
+from holdfast.web import read_back
+from holdfast.workloads import hung_instance
 
 
 @then("customers {are_back:Back} again within {limit:Duration}")
@@ -72,7 +74,7 @@ def every_confirmed_sale_is_stored(context: BehaveContext) -> None:
 @then("everything that was confirmed to them is there exactly once")
 def confirmed_things_are_there(context: BehaveContext) -> None:
     """Customers look for each thing again, in the same way in which anybody would."""
-    written.demand_all_there(context.world)
+    read_back.demand_all_there(context.world)
 
 
 @then("nothing that only the former leader had stored is left")

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from support.components import refusals
-from support.components.comparison import Confirmed, has_no_differences
-from support.components.looked_up import Requests
-from support.components.refusals import Attempt
-from support.expect import expect
-from support.running.grammar import then, when
-from support.world import BehaveContext, World
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import then, when
+from holdfast.scenario import refusals
+from holdfast.scenario.comparison import Confirmed, has_no_differences
+from holdfast.scenario.inspection_results import Requests
+from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.world import BehaveContext, World
 
 
 @when("somebody {pretends:Pretence} with {what:Credentials}")

@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from support.components.workloads import hung_instance, replacement, rollout
-from support.expect import expect
-from support.running.grammar import then, when
-from support.running.vocabulary import Duration
-from support.world import BehaveContext, World
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext, World
+from holdfast.workloads import hung_instance, replacement, rollout
 
 
-@when("{release:Release} is released")
+@when("{release:Release} is released", disruptive=True)
 def version_is_released(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
     """It begins to take the place of the old version, whether it can work or not."""
     context.world.things.put(release(context.world))
 
 
-@when("maintenance tries to stop two instances of each part at once")
+@when("maintenance tries to stop two instances of each part at once", disruptive=True)
 def maintenance_tries(context: BehaveContext) -> None:
     """Part after part: the second instance is asked for before the first can be replaced."""
     context.world.things.put(replacement.ask_for_two_of_each(context.world))

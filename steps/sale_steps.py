@@ -6,12 +6,12 @@ from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
 
-from support.components import sales
-from support.components.refusals import Attempt
-from support.expect import expect
-from support.running.grammar import then, when
-from support.running.vocabulary import Duration
-from support.world import BehaveContext, World
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.world import BehaveContext, World
+from holdfast_examples.common.binding import sales
 
 
 @when("{somebody_tries:Trial} for each of these mistakes:")

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from support.components.postgres import replication_at_rest
-from support.components.redis import durability, failover, memory
-from support.expect import expect
-from support.running.grammar import given, then
-from support.running.vocabulary import Duration
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast.stores.postgres import replication_at_rest
+from holdfast.stores.redis import durability, failover, memory
 
 
 @then("the cache refuses new data within {limit:Duration}")

@@ -2,27 +2,27 @@
 
 from __future__ import annotations
 
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.systems.svetu import rollout
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.svetu.binding import rollout
 
 
-@given("the roll-out is {stage:Stage}")
-@when("the roll-out is {stage:Stage}")
+@given("the roll-out is {stage:Stage}", disruptive=True)
+@when("the roll-out is {stage:Stage}", disruptive=True)
 def roll_out_is_set(context: BehaveContext, stage: tuple[str, str]) -> None:
     """Its main switch, and the share of customers whom the listings service is to serve."""
     rollout.set_stage(context.world, stage)
 
 
-@given("the monolith is set to leave a failing listings service alone for {pause:Duration}")
+@given("the monolith is set to leave a failing listings service alone for {pause:Duration}", disruptive=True)
 def pause_is_set(context: BehaveContext, pause: Duration) -> None:
     """Its circuit breaker stays open for so long before it lets a trial through."""
     rollout.set_pause(context.world, pause)
 
 
-@when("{number:Count} {people:People} come after each of these changes of the roll-out:")
+@when("{number:Count} {people:People} come after each of these changes of the roll-out:", disruptive=True)
 def customers_come_after_changes(context: BehaveContext, number: int, people: str) -> None:
     """The same ones each time, with a restart of the monolith before they come."""
     context.world.things.put(rollout.grow(context.world, people, number, context.table))

@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
-from support.expect import expect
-from support.running.grammar import then, when
-from support.running.vocabulary import Duration
-from support.systems.svetu import breaker, customers, instep, readiness, searches, signed_in, told, visits
-from support.systems.svetu.market import market_of
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast_examples.svetu.binding import (
+    breaker,
+    consistency,
+    customers,
+    readiness,
+    routing_logs,
+    searches,
+    signed_in,
+    visits,
+)
+from holdfast_examples.svetu.binding.market import market_of
 
 
 @when("{who:Who} {deed:Deed}")
@@ -34,7 +43,7 @@ def same_person_tries_again(context: BehaveContext) -> None:
 @when("people of every kind open listings")
 def people_of_every_kind_come(context: BehaveContext) -> None:
     """Ordinary and invited customers and members of staff, as many of each; the monolith's counters are read."""
-    context.world.things.put(told.come_all(context.world))
+    context.world.things.put(routing_logs.come_all(context.world))
 
 
 @when("a seller publishes listings in several categories and at several prices")
@@ -115,7 +124,7 @@ def everybody_gets_the_right_listing(context: BehaveContext) -> None:
 @then("the log tells who answered each request, and why")
 def logs_say_who_answered(context: BehaveContext) -> None:
     """For each request the side that has really answered it, and the rule that decided."""
-    told.demand_true(context.world)
+    routing_logs.demand_true(context.world)
 
 
 @then("the listings service knows the customer by the customer's own sign-in")
@@ -127,16 +136,16 @@ def sign_in_arrives(context: BehaveContext) -> None:
 @then("monolith and listings service hold the same listings within {limit:Duration}")
 def both_hold_the_same(context: BehaveContext, limit: Duration) -> None:
     """Every listing with all its content and pictures; and everybody finds what is for sale, and no more."""
-    instep.demand_same(context.world, limit)
+    consistency.demand_same(context.world, limit)
 
 
 @then("monolith and listings service hold the same listings within {limit:Duration} after the failure has ended")
 def both_hold_the_same_again(context: BehaveContext, limit: Duration) -> None:
     """Nothing that was changed meanwhile is lost, and nothing is there twice."""
-    instep.demand_same(context.world, limit, after_failure=True)
+    consistency.demand_same(context.world, limit, after_failure=True)
 
 
 @then("for {span:Duration} nothing is copied")
 def nothing_is_copied(context: BehaveContext, span: Duration) -> None:
     """No new listing leaves the monolith."""
-    instep.demand_nothing_copied(context.world, span)
+    consistency.demand_nothing_copied(context.world, span)

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from support.components import served, stores, traffic
-from support.components.postgres import writer
-from support.components.web import endurance
-from support.expect import expect
-from support.running.grammar import given, then, when
-from support.running.vocabulary import Duration
-from support.world import BehaveContext
+from holdfast.base.expect import expect
+from holdfast.checks import served
+from holdfast.runner.grammar import given, then, when
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario import traffic
+from holdfast.scenario.world import BehaveContext
+from holdfast.stores import writers
+from holdfast.stores.postgres import writer
+from holdfast.web import endurance
 
 
 @given("customers are {doing:Doing}")
@@ -35,7 +37,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic.begin(context.world, stores.WRITERS[store](context.world.installation))
+    traffic.begin(context.world, writers.WRITERS[store](context.world.installation))
 
 
 @given("a program on this machine keeps writing to the leading database")

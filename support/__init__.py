@@ -1,9 +1,220 @@
-"""The machinery under the features: clusters, clients, observers, faults, evidence."""
+"""The import names of release 0.1, `support.*`, for steps that were written against it. Not part of the wheel."""
+
+from __future__ import annotations
 
 import sys
+from collections.abc import Sequence
+from importlib import import_module
+from importlib.abc import MetaPathFinder, SourceLoader
+from importlib.machinery import ModuleSpec
+from importlib.util import find_spec
+from types import ModuleType
+from typing import Any
 
-try:
-    import fcntl  # noqa: F401 (locks and workers need it, and what else only POSIX has)
-except ImportError:
-    sys.stderr.write("holdfast does not run on Windows. Run it in WSL 2, or in a Linux container.\n")
-    raise SystemExit(2) from None  # ExitCode.USAGE
+# Old module below `support` -> today's. The longest prefix counts.
+_MODULES = {
+    "systems": "holdfast_examples",
+    "catalogue": "holdfast.base.catalogue",
+    "cleaning": "holdfast.base.cleaning",
+    "cli": "holdfast.cli",
+    "clients": "holdfast.clients",
+    "clients.ways": "holdfast.clients.reachability",
+    "cluster": "holdfast.kube",
+    "cluster.rights": "holdfast.kube.rbac",
+    "cluster.sign_in": "holdfast.kube.authentication",
+    "components": "holdfast.checks",
+    "components.autoscaler": "holdfast.autoscaler",
+    "components.background_jobs": "holdfast_examples.jewelry_shop.binding.background.jobs",
+    "components.calls": "holdfast.calls",
+    "components.calls.counted": "holdfast.calls.call_counts",
+    "components.calls.disturbed": "holdfast.calls.proxy_faults",
+    "components.calls.pauses": "holdfast.calls.backoff",
+    "components.comparison": "holdfast.scenario.comparison",
+    "components.configuration": "holdfast.configuration",
+    "components.configuration.changed": "holdfast.configuration.overrides",
+    "components.configuration.drift": "holdfast.scenario.drift",
+    "components.fault_injection": "holdfast.scenario.fault_injection",
+    "components.incident": "holdfast.scenario.incident",
+    "components.installation": "holdfast.scenario.installation",
+    "components.leaders": "holdfast.stores.leaders",
+    "components.looked_up": "holdfast.scenario.inspection_results",
+    "components.lookups": "holdfast.checks.inspections",
+    "components.postgres": "holdfast.stores.postgres",
+    "components.postgres.cnpg": "holdfast.stores.postgres.managers.cnpg",
+    "components.postgres.patroni": "holdfast.stores.postgres.managers.patroni",
+    "components.postgres.sign_in": "holdfast.stores.postgres.authentication",
+    "components.quota": "holdfast.quota",
+    "components.readiness": "holdfast.workloads.readiness",
+    "components.recovery": "holdfast.scenario.recovery",
+    "components.redis": "holdfast.stores.redis",
+    "components.redis.sign_in": "holdfast.stores.redis.authentication",
+    "components.refusals": "holdfast.scenario.refusals",
+    "components.sales": "holdfast_examples.common.binding.sales",
+    "components.services": "holdfast.scenario.services",
+    "components.single_roles": "holdfast.stores.single_roles",
+    "components.stores": "holdfast.stores.writers",
+    "components.traffic": "holdfast.scenario.traffic",
+    "components.web": "holdfast.web",
+    "components.web.any_system": "holdfast.web.generic_system",
+    "components.web.crowd": "holdfast.web.load_ramp",
+    "components.web.entrances": "holdfast.web.ingress_nodes",
+    "components.web.request_numbers": "holdfast.web.request_ids",
+    "components.web.shut_out": "holdfast.web.observer_blocked",
+    "components.web.tenants": "holdfast_examples.jewelry_shop.binding.tenants.answers",
+    "components.web.written": "holdfast.web.read_back",
+    "components.workloads": "holdfast.workloads",
+    "components.workloads.access": "holdfast.stores.access",
+    "components.workloads.cordons": "holdfast.scenario.cordons",
+    "components.workloads.grpc_health": "holdfast.scenario.grpc_health",
+    "components.workloads.in_effect": "holdfast.workloads.fault_window",
+    "components.workloads.workloads": "holdfast.scenario.workloads",
+    "discovery": "holdfast.discovery",
+    "equipment": "holdfast.runner.equipment",
+    "errors": "holdfast.base.errors",
+    "evidence": "holdfast.report",
+    "evidence.figures": "holdfast.report.metrics",
+    "evidence.lost": "holdfast.report.dead_workers",
+    "evidence.picture": "holdfast.report.screenshot",
+    "evidence.places": "holdfast.report.folders",
+    "expect": "holdfast.base.expect",
+    "faults": "holdfast.faults",
+    "faults.machines": "holdfast.faults.nodes",
+    "faults.ways": "holdfast.faults.packet_drop",
+    "feature_files": "holdfast.base.feature_files",
+    "in_cluster": "holdfast.runner.in_cluster",
+    "interrupts": "holdfast.base.interrupts",
+    "lifecycle": "holdfast.runner.lifecycle",
+    "limits": "holdfast.base.limits",
+    "locks": "holdfast.base.locks",
+    "matchers": "holdfast.base.matchers",
+    "observers": "holdfast.observer",
+    "observers.agent.aside": "holdfast.observer.agent.probe_process",
+    "observers.agent.asks": "holdfast.observer.agent.queries",
+    "observers.agent.notes": "holdfast.observer.agent.ledger_ids",
+    "observers.bars": "holdfast.observer.recovery_budget",
+    "observers.strangers": "holdfast.observer.probe_pods",
+    "paths": "holdfast.base.paths",
+    "platforms": "holdfast.clusters",
+    "platforms.embedded.entrance": "holdfast.clusters.embedded.ingress",
+    "platforms.embedded.fences": "holdfast.clusters.embedded.netpol",
+    "platforms.embedded.fences.machine": "holdfast.clusters.embedded.netpol.node",
+    "platforms.embedded.machine": "holdfast.clusters.embedded.host",
+    "platforms.guard": "holdfast.clusters.node_fault_timer",
+    "platforms.room": "holdfast.clusters.capacity",
+    "profile_commands": "holdfast.profile_commands",
+    "profiles": "holdfast.profiles",
+    "progress": "holdfast.base.progress",
+    "provision": "holdfast.runner.provision",
+    "running": "holdfast.runner",
+    "running.again": "holdfast.runner.rerun",
+    "running.agreed": "holdfast.runner.agreed_limits",
+    "running.fence_gate": "holdfast.runner.netpol_preflight",
+    "running.rights": "holdfast.runner.rbac",
+    "running.written": "holdfast.runner.scenario_checks",
+    "settings": "holdfast.base.settings",
+    "suite": "holdfast.scenario.suite",
+    "systems.bud_stack": "holdfast_examples.bud_stack.binding",
+    "systems.hello_dd": "holdfast_examples.hello_dd.binding",
+    "systems.installations": "holdfast.runner.installations",
+    "systems.jewelry_shop": "holdfast_examples.jewelry_shop.binding",
+    "systems.jewelry_shop.keepsakes": "holdfast_examples.jewelry_shop.binding.session_data",
+    "systems.persys_cloud": "holdfast_examples.persys_cloud.binding",
+    "systems.persys_cloud.ways": "holdfast_examples.persys_cloud.binding.tls_requests",
+    "systems.svetu": "holdfast_examples.svetu.binding",
+    "systems.svetu.instep": "holdfast_examples.svetu.binding.consistency",
+    "systems.svetu.told": "holdfast_examples.svetu.binding.routing_logs",
+    "unserved": "holdfast.scenario.outages",
+    "waiting": "holdfast.base.waiting",
+    "world": "holdfast.scenario.world",
+    "yaml_files": "holdfast.base.yaml_files",
+}
+# Old name -> today's, in whichever module had it.
+_RENAMED = {
+    "AnySystem": "GenericSystem",
+    "Aside": "ProbeProcess",
+    "Bar": "RecoveryBudget",
+    "Desk": "LeasedFaultSession",
+    "Dialogue": "ExecSession",
+    "DockerPlatform": "DockerProvider",
+    "EmbeddedPlatform": "EmbeddedProvider",
+    "Endangered": "PromisesAtRisk",
+    "ExistingPlatform": "ExistingProvider",
+    "FaultDesk": "FaultSession",
+    "Fences": "Ruleset",
+    "Figure": "PodUsage",
+    "Figures": "PodMetrics",
+    "InEffect": "FaultWindow",
+    "InsideWay": "InClusterClient",
+    "InstanceWay": "PodClient",
+    "Led": "Replicated",
+    "Life": "ContainerRestarts",
+    "MachineFault": "NodeFault",
+    "Machines": "NodeContainers",
+    "Maker": "ClusterTool",
+    "Newcomer": "AdmissionAttempt",
+    "Platform": "ClusterProvider",
+    "PlatformStatus": "ClusterStatus",
+    "PublicWay": "IngressClient",
+    "Revival": "LivenessRestart",
+    "Right": "Permission",
+    "Room": "SystemScheduler",
+    "Severing": "ConnectionKill",
+    "ShutOut": "AccessDenied",
+    "Stranger": "ProbePod",
+    "Strangers": "ProbePods",
+    "Strength": "SystemHealth",
+    "Unwatched": "UnobservedGap",
+    "Watcher": "SentinelView",
+    "Watchers": "SentinelViews",
+    "WaysCut": "PacketsDropped",
+    "open_fault_desk": "open_fault_session",
+}
+# "old module:name" -> "module:name", for what has left its module.
+_MOVED: dict[str, str] = {}
+
+
+def _today(old: str) -> str | None:
+    """Today's name of an old module, None when there is no such module."""
+    parts = old.split(".")[1:]
+    for length in range(len(parts), 0, -1):
+        if home := _MODULES.get(".".join(parts[:length])):
+            name = ".".join([home, *parts[length:]])
+            try:
+                return name if find_spec(name) else None
+            except ModuleNotFoundError:
+                return None
+    return None
+
+
+class _Aliases(MetaPathFinder, SourceLoader):
+    """Each old module is a stand-in that hands out the objects of today's."""
+
+    def find_spec(self, fullname: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
+        del path, target
+        today = _today(fullname) if fullname.startswith(f"{__name__}.") else None
+        spec = find_spec(today) if today else None
+        return spec and ModuleSpec(fullname, self, is_package=spec.submodule_search_locations is not None)
+
+    def exec_module(self, module: ModuleType) -> None:
+        old = module.__name__
+
+        def attribute(name: str) -> Any:
+            if moved := _MOVED.get(f"{old.partition('.')[2]}:{name}"):
+                home, _, name = moved.partition(":")
+                return getattr(import_module(home), name)
+            if "__path__" in vars(module) and not name.startswith("__") and _today(f"{old}.{name}"):
+                return import_module(f"{old}.{name}")
+            today = import_module(str(_today(old)))
+            return getattr(today, name if hasattr(today, name) else _RENAMED.get(name, name))
+
+        vars(module)["__getattr__"] = attribute
+
+    def get_filename(self, fullname: str) -> str:
+        return fullname
+
+    def get_data(self, path: str) -> bytes:
+        """What `python -m support.cli` runs."""
+        return f"import runpy; runpy.run_module({_today(path)!r}, run_name='__main__')".encode()
+
+
+sys.meta_path.insert(0, _Aliases())

@@ -1,4 +1,4 @@
-# bud-stack: catalogue of promises. What breaks them on purpose stands beside the system: support/reference/bud_stack/sabotages.
+# bud-stack: catalogue of promises. What breaks them on purpose stands beside the system: support/holdfast_examples/bud_stack/sabotages.
 # A platform for AI models: operators add clusters and deploy models to them, customers sign up and ask the models questions.
 # Words used here
 #   operator    a member of staff, who is an administrator of the platform

@@ -1,4 +1,4 @@
-# hello-dd: catalogue of promises. What breaks them on purpose stands beside the system: support/reference/hello_dd/sabotages.
+# hello-dd: catalogue of promises. What breaks them on purpose stands beside the system: support/holdfast_examples/hello_dd/sabotages.
 # Words used here
 #   source    section of the owner's document; `beyond` = added because users would miss it
 #   evidence  what independent observation proves the promise

@@ -1,4 +1,4 @@
-# persys-cloud: catalogue of promises. What breaks them on purpose stands beside the system: support/reference/persys_cloud/sabotages.
+# persys-cloud: catalogue of promises. What breaks them on purpose stands beside the system: support/holdfast_examples/persys_cloud/sabotages.
 # Customers order containers at a gateway, a scheduler places them on servers, an agent on each server runs them, and the platform
 # keeps them running.
 # Words used here

@@ -23,13 +23,13 @@ requirements:
    tests: support/tests/running/test_again.py}
 - {id: HF-08, title: "A run can be limited to a priority, kind, area, file, line or name, or to what has failed: it runs exactly these scenarios, in the time that was promised. Each script of a document can be run alone.",
    source: "bud-stack: pull request 15, merge 30, nightly 60 min; svetu: smoke 10 s, one category 30 s, all 7.5 min in the document; persys-cloud: seven scripts; hello-dd: failed tests again",
-   tests: support/tests/svetu/test_market_selections.py}
+   tests: support/holdfast_examples/svetu/tests/test_market_selections.py}
 - {id: HF-09, title: "Cluster, context and namespace are the ones that the user means, the same for every command; a wrong place is refused before anything is changed.", source: "bud-stack (k3d, kind, existing chosen by itself)",
    tests: support/tests/platforms/test_choice.py}
 - {id: HF-10, title: "No scenario hangs: each has a time limit, and waiting tells done, failed, cancelled, late and unreachable apart.", source: "bud-stack (300 s, 600 at most)",
    tests: support/tests/running/test_waiting.py}
 - {id: HF-11, title: "Test data come from one place, are valid, unique and marked with their run.", source: "bud-stack",
-   tests: support/tests/bud_stack/test_platform_promises.py}
+   tests: support/holdfast_examples/bud_stack/tests/test_platform_promises.py}
 - {id: HF-12, title: "The suite runs inside the cluster as a Job, load also split over several pods, and gives one report.", source: "persys-cloud (test runner as a Deployment)",
    tests: support/tests/running/test_in_cluster.py}
 - {id: HF-13, title: "Whoever wants to know a result learns it without opening the report: a summary for a pull request, a web address that is called, a history of runs.", source: "persys-cloud (notifications, dashboards)",

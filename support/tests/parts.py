@@ -10,7 +10,7 @@ import subprocess
 import sys
 from collections import Counter
 
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
 
 GENERAL = "general"
 SYSTEMS = ("bud-stack", "hello-dd", "persys-cloud", "svetu")  # not the shop: its whole run takes more than an hour

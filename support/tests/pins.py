@@ -16,17 +16,17 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
-from support.errors import Refusal
-from support.evidence import report
-from support.paths import project_dir
-from support.platforms import conda, toolchain
-from support.platforms.commands import CommandFailed, run
-from support.platforms.embedded import images, machine, prebuilt, programs, system_images
-from support.platforms.embedded.go import Go
-from support.platforms.embedded.layout import HERE
-from support.platforms.systems import System
-from support.profiles import USUAL
-from support.progress import Steps
+from holdfast.base.errors import Refusal
+from holdfast.base.paths import project_dir
+from holdfast.base.progress import Steps
+from holdfast.clusters import conda, toolchain
+from holdfast.clusters.commands import CommandFailed, run
+from holdfast.clusters.embedded import host, images, prebuilt, programs, system_images
+from holdfast.clusters.embedded.go import Go
+from holdfast.clusters.embedded.layout import HERE
+from holdfast.clusters.systems import System
+from holdfast.profiles import USUAL
+from holdfast.report import report
 
 # The first command needs everything "always", and everything of one of the two routes.
 Need = Literal["always", "prebuilt", "compiled", "later"]
@@ -152,7 +152,7 @@ def _debian(scratch: Path) -> Iterator[Source]:
     for recipe, need in _recipes():
         for words in re.findall(r"--no-install-recommends ([^\\&\n]+)", recipe.containerfile):
             named |= dict.fromkeys(words.split(), need)
-    named |= dict.fromkeys([*machine.PACKAGES, *images.BASE_PACKAGES, *images.NODE_PACKAGES], "always")
+    named |= dict.fromkeys([*host.PACKAGES, *images.BASE_PACKAGES, *images.NODE_PACKAGES], "always")
     (scratch / "lists" / "partial").mkdir(parents=True)
     own = ["-o", f"Dir::State::Lists={scratch / 'lists'}", "-o", f"Dir::Cache={scratch}"]
     run(["apt-get", *own, "-q", "update"], check=False)  # what it could not read is missing below

@@ -14,13 +14,13 @@ import yaml
 from hamcrest import equal_to, not_
 from hamcrest.core.matcher import Matcher
 
-from support.cluster import ApiError, Cluster
-from support.observers.install import NAMESPACE
-from support.paths import state_dir
-from support.platforms import kubectl
-from support.platforms.embedded.layout import Folders
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.waiting import eventually
+from holdfast.base.paths import state_dir
+from holdfast.base.waiting import eventually
+from holdfast.clusters import kubectl
+from holdfast.clusters.embedded.layout import Folders
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.kube import ApiError, Cluster
+from holdfast.observer.install import NAMESPACE
 
 Json = dict[str, Any]
 ROLE = "holdfast-suite"
@@ -37,7 +37,7 @@ def administrator() -> Cluster:
 def kubeconfig_of(account: str, folder: Path) -> Path:
     """A kubeconfig for "<namespace>:<name>", whose token is valid for an hour."""
     namespace, _, name = account.partition(":")
-    token = kubectl.run(EmbeddedPlatform(), ["-n", namespace, "create", "token", name]).strip()
+    token = kubectl.run(EmbeddedProvider(), ["-n", namespace, "create", "token", name]).strip()
     told = yaml.safe_load((state_dir() / "kubeconfig").read_text())
     told["users"][0]["user"] = {"token": token}
     path = folder / f"kubeconfig-{name}"
@@ -48,14 +48,14 @@ def kubeconfig_of(account: str, folder: Path) -> Path:
 
 def grant(manifest: str) -> None:
     """Gives the rights of a manifest, all of them and no others."""
-    kubectl.run(EmbeddedPlatform(), ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=manifest)
+    kubectl.run(EmbeddedProvider(), ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=manifest)
 
 
 def withdraw(manifest: str) -> None:
     """Removes what a manifest has made, but for the namespace, where other things may live."""
     bodies = [body for body in yaml.safe_load_all(manifest) if body["kind"] != "Namespace"]
     words = ["delete", "--ignore-not-found", "--wait=false", "-f", "-"]
-    kubectl.run(EmbeddedPlatform(), words, stdin=yaml.safe_dump_all(bodies))
+    kubectl.run(EmbeddedProvider(), words, stdin=yaml.safe_dump_all(bodies))
 
 
 @contextmanager

@@ -14,9 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from support.errors import ExitCode
-from support.paths import project_dir, state_dir
-from support.waiting import SYSTEM_CLOCK
+from holdfast.base.errors import ExitCode
+from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.waiting import SYSTEM_CLOCK
 
 # Reference systems of the project's own tests, as small as they can be.
 SYSTEMS = Path(__file__).with_name("systems")
@@ -79,7 +79,7 @@ def run() -> Run:
 def _images_meanwhile() -> Iterator[None]:
     """Builds the images of all systems in the processor time that failovers leave, for the tests after them."""
     code = (
-        "from support import platforms, progress; from support.platforms import delivery, systems;"
+        "from support import platforms, progress; from holdfast.clusters import delivery, systems;"
         "delivery.archives(systems.named('all'), platforms.by_name('embedded'), progress.Steps())"
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import textwrap
 
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
 
 _TITLE = "\n## Test your own database\n"
 _CODE = re.compile(r"^```(\w+)\n(.*?)^```$|((?:^ {4}[^\n]+\n)+)", re.DOTALL | re.MULTILINE)

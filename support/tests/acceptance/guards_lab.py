@@ -8,15 +8,15 @@ from typing import Any
 
 from hamcrest import equal_to
 
-from support.cluster import Cluster, NotFound
-from support.cluster.workloads import is_ready
-from support.faults import intents
-from support.faults.intents import ByPlatform, Intent
-from support.faults.lease import LABEL
-from support.observers.install import NAMESPACE
-from support.profiles.observer import OWN_IMAGE
+from holdfast.base.waiting import eventually
+from holdfast.faults import intents
+from holdfast.faults.intents import ByPlatform, Intent
+from holdfast.faults.lease import LABEL
+from holdfast.kube import Cluster, NotFound
+from holdfast.kube.workloads import is_ready
+from holdfast.observer.install import NAMESPACE
+from holdfast.profiles.observer import OWN_IMAGE
 from support.tests.acceptance.accounts import without
-from support.waiting import eventually
 
 Json = dict[str, Any]
 LAB, OTHER, EMPTY, GOING = (f"holdfast-lab{word}" for word in ("", "-other", "-empty", "-going"))

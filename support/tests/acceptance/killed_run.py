@@ -5,23 +5,23 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Mapping
 
-from support.clients.ways import Way
-from support.cluster import Cluster
-from support.equipment import open_fault_desk
-from support.faults.base import Fault
-from support.faults.crashes import ProcessesKilled
-from support.faults.machines import NodeCutOff, NodeFrozen, NodePowerOff
-from support.faults.pods import PodDeleted
-from support.faults.policies import PartsCutOff
-from support.faults.processes import Place, ProcessesFrozen
-from support.faults.releases import Released
-from support.faults.scripts import Processes
-from support.faults.volumes import VolumeFull
-from support.limits import Limits
-from support.paths import state_dir
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.profiles import load_profile
-from support.waiting import SYSTEM_CLOCK
+from holdfast.base.limits import Limits
+from holdfast.base.paths import state_dir
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clients.reachability import Way
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.policies import PartsCutOff
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.releases import Released
+from holdfast.faults.scripts import Processes
+from holdfast.faults.volumes import VolumeFull
+from holdfast.kube import Cluster
+from holdfast.profiles import load_profile
+from holdfast.runner.equipment import open_fault_session
 
 _SHOP = "jewelry-shop"
 MACHINE = "holdfast-3"
@@ -44,9 +44,9 @@ FAULTS: Mapping[str, Callable[[float], Fault]] = {
         [Place(_SHOP, "redis-sentinel-2", "sentinel")], _WATCHER, [_WAY], _CACHE, [], seconds
     ),
     "volume-full": lambda seconds: VolumeFull(STORE, VOLUME, seconds),
-    "machine-freeze": lambda seconds: NodeFrozen(EmbeddedPlatform().node_faults, MACHINE, seconds),
-    "machine-cut-off": lambda seconds: NodeCutOff(EmbeddedPlatform().node_faults, MACHINE, seconds),
-    "machine-power-off": lambda seconds: NodePowerOff(EmbeddedPlatform().node_faults, MACHINE, seconds),
+    "machine-freeze": lambda seconds: NodeFrozen(EmbeddedProvider().node_faults, MACHINE, seconds),
+    "machine-cut-off": lambda seconds: NodeCutOff(EmbeddedProvider().node_faults, MACHINE, seconds),
+    "machine-power-off": lambda seconds: NodePowerOff(EmbeddedProvider().node_faults, MACHINE, seconds),
 }
 
 
@@ -54,7 +54,7 @@ def main(kind: str, seconds: float, run: str) -> None:
     """One whole life of a fault, from the guards to the proof that it is over."""
     cluster = Cluster.connect(state_dir() / "kubeconfig", None)
     profile = load_profile(_SHOP)
-    desk = open_fault_desk(cluster, profile, Limits(), run, machines=kind.startswith("machine-"))
+    desk = open_fault_session(cluster, profile, Limits(), run, machines=kind.startswith("machine-"))
     print("open", flush=True)  # noqa: T201 (heard by the one who kills)
     injection = desk.runner.inject(FAULTS[kind](seconds))
     SYSTEM_CLOCK.sleep(seconds / 2)  # the other half is left for a kill between the fault and its own end

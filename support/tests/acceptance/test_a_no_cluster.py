@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from support.errors import ExitCode
+from holdfast.base.errors import ExitCode
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]

@@ -10,10 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support.evidence import places
-from support.platforms.embedded import images, platform_images
-from support.platforms.embedded.layout import BRIDGE, TEST_RANGE
-from support.platforms.embedded.platform import EmbeddedPlatform
+from holdfast.clusters.embedded import images, platform_images
+from holdfast.clusters.embedded.layout import BRIDGE, TEST_RANGE
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.report import folders as places
 from support.tests.acceptance import first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run
 
@@ -23,12 +23,12 @@ pytestmark = pytest.mark.acceptance
 @pytest.mark.around
 @pytest.mark.every_time
 def test_the_first_command_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
-    began, folders = time.time(), EmbeddedPlatform().folders
+    began, folders = time.time(), EmbeddedProvider().folders
     ran = run("bash", "-c", first_report.first_screen()[0], env={"KUBECONFIG": None})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
     assert (places.reports_dir() / "latest" / "index.html").stat().st_mtime > began
-    if EmbeddedPlatform().route.name == "prebuilt":
+    if EmbeddedProvider().route.name == "prebuilt":
         assert "Go modules" not in ran.text, "nothing is compiled"
     if not platform_images.has_metrics(folders):
         assert re.search(r"Skipped JS-1003, JS-851: .*`holdfast up --add metrics-server`", ran.text), ran.text
@@ -55,7 +55,7 @@ def test_status_and_kubectl_answer(run: Run) -> None:
 @pytest.mark.every_time
 def test_nothing_of_the_cluster_can_leak_out() -> None:
     """No packet is sent: the kernel is asked where it would send one."""
-    machines = EmbeddedPlatform()._machines()
+    machines = EmbeddedProvider()._machines()
     for node in machines.nodes:
         routes = machines.podman.exec(node.name, ["ip", "route"])
         assert "default" not in routes, f"{node.name} has a way out: {routes}"
@@ -76,7 +76,7 @@ def test_nothing_of_the_cluster_can_leak_out() -> None:
 
 def test_no_store_waits_for_the_disk_of_the_host(run: Run) -> None:
     """Otherwise a program that writes much, of whomever, holds up every confirmed write for a second."""
-    machines = EmbeddedPlatform()._machines()
+    machines = EmbeddedProvider()._machines()
     mounts = [
         line
         for node in machines.nodes
@@ -100,7 +100,7 @@ def test_an_unknown_outside_name_is_refused_at_once(run: Run) -> None:
 
 
 def test_an_image_of_the_user_reaches_every_node(run: Run, tmp_path) -> None:
-    platform, name = EmbeddedPlatform(), "localhost/of-a-user:1"
+    platform, name = EmbeddedProvider(), "localhost/of-a-user:1"
     store, machines = images.build_store(platform.folders), platform._machines()
     store("tag", f"{images.PREFIX}/pause:3.10.2", name)
     store("save", "--output", tmp_path / "site.tar", name)

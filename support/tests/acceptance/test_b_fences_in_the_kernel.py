@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
 
 pytestmark = pytest.mark.acceptance
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from support.errors import ExitCode
-from support.paths import state_dir
+from holdfast.base.errors import ExitCode
+from holdfast.base.paths import state_dir
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused
 
 pytestmark = pytest.mark.acceptance

@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 from hamcrest import equal_to
 
-from support.cluster.workloads import is_ready
-from support.faults.crashes import PodsKilled, ProcessesKilled
-from support.faults.processes import Place
-from support.faults.scripts import Processes
-from support.observers.install import RESTRICTED
-from support.profiles.observer import OWN_IMAGE
+from holdfast.base.waiting import eventually
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.processes import Place
+from holdfast.faults.scripts import Processes
+from holdfast.kube.workloads import is_ready
+from holdfast.observer.install import RESTRICTED
+from holdfast.profiles.observer import OWN_IMAGE
 from support.tests.acceptance.accounts import administrator
-from support.waiting import eventually
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 

@@ -14,11 +14,11 @@ from typing import Any
 
 import pytest
 
-from support.cluster import ApiError, Cluster, Json
-from support.platforms.embedded.platform import EmbeddedPlatform
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.kube import ApiError, Cluster, Json
 from support.tests.acceptance.conftest import within
 from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
-from support.waiting import SYSTEM_CLOCK
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.fences]
 
@@ -167,7 +167,7 @@ def _home(pod: str) -> str:
 
 @pytest.fixture(scope="module")
 def ground() -> Iterator[Field]:
-    built = Field(Cluster.connect(EmbeddedPlatform().kubeconfig, None))
+    built = Field(Cluster.connect(EmbeddedProvider().kubeconfig, None))
     built.build()
     yield built
     built.remove()
@@ -302,7 +302,7 @@ def _exists(ground: Field, name: str) -> bool:
 
 def test_a_restarted_machine_keeps_its_pods_fenced(ground: Field) -> None:
     """Before the agent runs again, too: a machine starts with every way of its pods closed."""
-    faults, machine = EmbeddedPlatform().node_faults, 3
+    faults, machine = EmbeddedProvider().node_faults, 3
     ground.impose([])
     ground.start("a/late", machine, calls=ground.address("b/stranger"))
     assert within(30, lambda: ground.ready("a/late"))

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from support.evidence import places
-from support.paths import project_dir
-from support.profiles.observer import OWN_IMAGE
+from holdfast.base.paths import project_dir
+from holdfast.profiles.observer import OWN_IMAGE
+from holdfast.report import folders
 from support.tests.acceptance import accounts, first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run, ask_database, leader_of_database
 
@@ -50,5 +50,5 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path) -> N
     ran = run("bash", "-c", way, env={"HOLDFAST_PLATFORM": "existing"})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 checks are green", ran.text), ran.text[-1000:]  # characters: the summary
-    assert str(places.reports_dir() / "latest" / "index.html") in ran.text
+    assert str(folders.reports_dir() / "latest" / "index.html") in ran.text
     assert ran.seconds < PROMISED_S, f"it took {ran.seconds / 60:.1f} minutes"

@@ -13,23 +13,23 @@ from typing import Any
 
 import pytest
 
-from support.cluster import Cluster
-from support.equipment import guards_of, open_fault_desk
-from support.errors import Refusal
-from support.faults.base import Fault, FaultRunner
-from support.faults.crashes import PodsKilled
-from support.faults.machines import NodeCutOff, NodeFrozen, NodePowerOff
-from support.faults.pods import PodDeleted, PodsEvicted
-from support.faults.processes import Place, ProcessesFrozen
-from support.faults.releases import Released
-from support.faults.scripts import Processes
-from support.faults.sizes import SizeSet
-from support.limits import Limits
-from support.observers.install import NAMESPACE
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.profiles import Profile
-from support.profiles.differences import Lacks
-from support.running import rights
+from holdfast.base.errors import Refusal
+from holdfast.base.limits import Limits
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.faults.base import Fault, FaultRunner
+from holdfast.faults.crashes import PodsKilled
+from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
+from holdfast.faults.pods import PodDeleted, PodsEvicted
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.releases import Released
+from holdfast.faults.scripts import Processes
+from holdfast.faults.sizes import SizeSet
+from holdfast.kube import Cluster
+from holdfast.observer.install import NAMESPACE
+from holdfast.profiles import Profile
+from holdfast.profiles.differences import Lacks
+from holdfast.runner import rbac
+from holdfast.runner.equipment import guards_of, open_fault_session
 from support.tests.acceptance import accounts
 from support.tests.acceptance.accounts import Audit, administrator
 from support.tests.acceptance.guards_lab import (
@@ -75,12 +75,12 @@ def frozen(*numbers: int, seconds: float = 45) -> Fault:
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
-    return NodePowerOff(EmbeddedPlatform().node_faults, machine, seconds)
+    return NodePowerOff(EmbeddedProvider().node_faults, machine, seconds)
 
 
 def kept_from(way: Callable[..., Fault]) -> Callable[[], Fault]:
     """The machine of the control plane, hit in one of the other ways."""
-    return lambda: way(EmbeddedPlatform().node_faults, "holdfast-1", 9)
+    return lambda: way(EmbeddedProvider().node_faults, "holdfast-1", 9)
 
 
 @dataclass(frozen=True)
@@ -228,7 +228,7 @@ def audit(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Audit]:
     """The lab, and the suite's account, with no right in other namespaces than those of the lab."""
     cluster = administrator()
     places = [Case("", "", kube={"namespace": name}) for name in (LAB, EMPTY)]
-    roles = [rights.manifest([(profile(one), _USES)]) for one in places]
+    roles = [rbac.manifest([(profile(one), _USES)]) for one in places]
     try:
         build(cluster, lambda: list(map(accounts.grant, roles)))
         config = accounts.kubeconfig_of(ACCOUNT, tmp_path_factory.mktemp("account"))
@@ -265,7 +265,7 @@ def test_a_refusal_changes_nothing_on_the_server(case: Case, audit: Audit) -> No
 @pytest.mark.parametrize("case", [CASES[0], CASES[4], *CASES[12:14]], ids=lambda case: case.name)
 def test_not_even_the_janitor_comes_to_the_wrong_place(case: Case, audit: Audit) -> None:
     with case.situation(administrator(), audit.account):
-        refuses(audit, lambda: open_fault_desk(audit.account, profile(case), Limits(), RUN), case.words)
+        refuses(audit, lambda: open_fault_session(audit.account, profile(case), Limits(), RUN), case.words)
 
 
 def test_the_safe_situation_is_let_through_and_the_log_has_it(audit: Audit) -> None:

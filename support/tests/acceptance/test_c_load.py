@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from support.observers.install import NAMESPACE
-from support.observers.load import LoadPlan, LoadRun
-from support.observers.observer import Observer
-from support.platforms import load_generator
-from support.platforms.embedded.layout import Node
-from support.profiles import load_profile
-from support.profiles.observer import OWN_IMAGE, Source
-from support.progress import Steps
+from holdfast.base.progress import Steps
+from holdfast.clusters import load_generator
+from holdfast.clusters.embedded.layout import Node
+from holdfast.observer.install import NAMESPACE
+from holdfast.observer.load import LoadPlan, LoadRun
+from holdfast.observer.observer import Observer
+from holdfast.profiles import load_profile
+from holdfast.profiles.observer import OWN_IMAGE, Source
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import within
 from support.tests.fakes.small_api import make_certificate, small_api

@@ -12,10 +12,10 @@ from pathlib import Path
 
 import pytest
 
-from support.evidence import places
-from support.paths import project_dir
-from support.platforms import kubectl
-from support.platforms.embedded.platform import EmbeddedPlatform
+from holdfast.base.paths import project_dir
+from holdfast.clusters import kubectl
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.report import folders
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, ask_database, within
 
 pytestmark = pytest.mark.acceptance
@@ -52,7 +52,7 @@ CHOSEN = ("--tags", "@JS-602 or not (@disruptive or @destructive or @JS-102)")
 @pytest.mark.parametrize("selection", [CHOSEN, pytest.param((), marks=WHOLE)], ids=["chosen", "whole"])
 def test_every_promise_is_kept_and_the_report_says_so(run: Run, selection: Sequence[str]) -> None:
     whole = run(HOLDFAST, "test", "--seed", SEED, *selection)
-    results = sorted(max((places.reports_dir() / "runs").glob("*/results")).glob("*-result.json"))
+    results = sorted(max((folders.reports_dir() / "runs").glob("*/results")).glob("*-result.json"))
     found = [one for one in map(json.loads, map(Path.read_text, results)) if SHOP in one["labels"]]
     red = [one for one in found if one["status"] not in ("passed", "skipped")]
     told = [f"{one['name']}: {one.get('statusDetails', {}).get('message')}" for one in red]
@@ -60,8 +60,8 @@ def test_every_promise_is_kept_and_the_report_says_so(run: Run, selection: Seque
     assert {one["status"] for one in found} == {"passed"}, told
     assert re.search(r"\b([1-9]\d*) of \1 checks are green; [1-9]\d* promises are kept", whole.text), whole.text[-1000:]
     assert "--seed" in whole.text, "the order can be repeated"
-    assert (places.reports_dir() / "latest" / "catalogue.html").stat().st_size > 10_000  # bytes: all promises
-    page = places.reports_dir() / "latest" / "index.html"
+    assert (folders.reports_dir() / "latest" / "catalogue.html").stat().st_size > 10_000  # bytes: all promises
+    page = folders.reports_dir() / "latest" / "index.html"
     assert page.stat().st_size > 100_000  # bytes: a page with its program and its data inside
 
 
@@ -75,7 +75,7 @@ def test_a_broken_shop_turns_red_with_the_cause(run: Run, sabotage: str) -> None
 
 def _open_intents(*kinds: str) -> list[str]:
     asked = ["-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent=true", "-o", "json"]
-    items = json.loads(kubectl.run(EmbeddedPlatform(), asked))["items"]
+    items = json.loads(kubectl.run(EmbeddedProvider(), asked))["items"]
     return [item["metadata"]["name"] for item in items if not kinds or item["data"]["kind"] in kinds]
 
 
@@ -97,7 +97,7 @@ def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise
         run_of_fault.wait()
     # The freeze lasts 45 s; 30 s are the promise after its deadline; 30 s for a busy machine.
     assert within(105, lambda: not _open_intents() and not _frozen()), f"still open: {_open_intents()}, {_frozen()}"
-    assert all(node.powered for node in EmbeddedPlatform().status().nodes)
+    assert all(node.powered for node in EmbeddedProvider().status().nodes)
     # The janitor ends its probes when it mends; one on a machine that was away is told when it is back.
     assert within(30, lambda: not _probing()), f"still making requests: {_probing()}"
 
@@ -111,7 +111,7 @@ def test_what_killed_runs_left_behind_is_removed_by_the_next_run(run: Run) -> No
     left = "select (select count(*) from tenants where slug like 'e2e-%') || ':' || (select count(*) from probe.ledger)"
     leases = ["-n", "holdfast", "get", "leases", "-l", "holdfast.dev/run-lease=true", "-o", "name"]
     # The janitor keeps the life sign of a dead run until all is mended and told, for 90 s at most.
-    assert within(105, lambda: not kubectl.run(EmbeddedPlatform(), leases).strip())
+    assert within(105, lambda: not kubectl.run(EmbeddedProvider(), leases).strip())
     assert ask_database(run, left) != "0:0", "the runs of the tests before this one have left something"
     assert run(BEHAVE, "--tags", "@JS-205").code == 0
     assert ask_database(run, left) == "0:0"
@@ -123,9 +123,9 @@ def _probing() -> dict[str, int]:
     """Observers that still carry out a plan, and how many."""
     pods = ["-n", "holdfast", "get", "pods", "-l", "holdfast.dev/role=observer", "-o", "name"]
     found: dict[str, int] = {}
-    for name in kubectl.run(EmbeddedPlatform(), pods).split():
+    for name in kubectl.run(EmbeddedProvider(), pods).split():
         asked = f"/api/v1/namespaces/holdfast/pods/{name.removeprefix('pod/')}:8088/proxy/clock"
-        if running := json.loads(kubectl.run(EmbeddedPlatform(), ["get", "--raw", asked]))["running"]:
+        if running := json.loads(kubectl.run(EmbeddedProvider(), ["get", "--raw", asked]))["running"]:
             found[name] = running
     return found
 
@@ -135,6 +135,6 @@ def _frozen() -> list[str]:
     script = "grep -l '^State:.T' /proc/[0-9]*/status 2>/dev/null || true"
     members = [f"jewelry-shop-db-{number}" for number in range(3)]
     asked = {
-        m: kubectl.run(EmbeddedPlatform(), ["-n", "jewelry-shop", "exec", m, "--", "sh", "-c", script]) for m in members
+        m: kubectl.run(EmbeddedProvider(), ["-n", "jewelry-shop", "exec", m, "--", "sh", "-c", script]) for m in members
     }
     return [member for member, stopped in asked.items() if stopped.strip()]

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import Cluster
-from support.errors import ExitCode
-from support.evidence import places
-from support.evidence.verdict import Result, read_results
-from support.running.conclusion import scenarios_by_promise
-from support.settings import new_run
+from holdfast.base.errors import ExitCode
+from holdfast.base.settings import new_run
+from holdfast.kube import Cluster
+from holdfast.report import folders as places
+from holdfast.report.verdict import Result, read_results
+from holdfast.runner.conclusion import scenarios_by_promise
 from support.tests.acceptance import accounts
 from support.tests.acceptance.accounts import Audit
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused, within

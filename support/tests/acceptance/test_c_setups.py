@@ -7,11 +7,11 @@ from functools import cache
 
 import pytest
 
-from support.errors import ExitCode
-from support.evidence import places
-from support.evidence.verdict import Verdict
-from support.running.conclusion import verdict_of
-from support.settings import new_run
+from holdfast.base.errors import ExitCode
+from holdfast.base.settings import new_run
+from holdfast.report import folders
+from holdfast.report.verdict import Verdict
+from holdfast.runner.conclusion import verdict_of
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run
 
@@ -70,7 +70,7 @@ def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: O
     finally:
         accounts.withdraw(roles)
     assert "sending the suite to its pod" in ran.text
-    (results,) = (places.reports_dir() / "runs").glob(f"*-{name}/results")
+    (results,) = (folders.reports_dir() / "runs").glob(f"*-{name}/results")
     inside = verdict_of(results)
     assert states(inside) == states(expected), ran.text
     assert ASYNCHRONOUS in inside.of("PG-104").results[0].message

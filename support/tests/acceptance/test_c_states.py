@@ -7,18 +7,18 @@ from collections.abc import Iterator
 import pytest
 from hamcrest import equal_to
 
-from support.cluster import Cluster, Json
-from support.components.services import Addresses, unheard
-from support.components.workloads.workloads import Parts
-from support.faults import history
-from support.observers.observer import Observer
-from support.observers.strangers import Strangers, remove_left
-from support.profiles import Profile
-from support.profiles.observer import OWN_IMAGE, Source
+from holdfast.base.waiting import eventually, throughout
+from holdfast.faults import history
+from holdfast.kube import Cluster, Json
+from holdfast.observer.observer import Observer
+from holdfast.observer.probe_pods import ProbePods, remove_left
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.scenario.services import Addresses, unheard
+from holdfast.scenario.workloads import Parts
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.acceptance.guards_lab import deployment, pod
-from support.waiting import eventually, throughout
 
 pytestmark = pytest.mark.acceptance
 
@@ -97,7 +97,7 @@ def test_a_service_that_names_a_port_which_nobody_has_leads_nowhere(cluster: Clu
 
 
 def test_the_strangers_of_a_killed_run_go_with_halt_wherever_they_are(cluster: Cluster, run: Run) -> None:
-    never_removed = Strangers(cluster, "killed", lambda _name, _removal: None, Source(image=OWN_IMAGE))
+    never_removed = ProbePods(cluster, "killed", lambda _name, _removal: None, Source(image=OWN_IMAGE))
     one = never_removed.add_free("a stranger", LAB, "inside")
 
     def left(_: object) -> list[str]:

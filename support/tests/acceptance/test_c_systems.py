@@ -9,10 +9,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from support.platforms import choice, delivery, kubectl, systems
-from support.platforms.base import Platform
-from support.platforms.sabotage import Saboteur, catalogue
-from support.progress import Steps
+from holdfast.base.progress import Steps
+from holdfast.clusters import choice, delivery, kubectl, systems
+from holdfast.clusters.base import ClusterProvider
+from holdfast.clusters.sabotage import Saboteur, catalogue
 from support.tests import parts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, SYSTEMS, Run
 
@@ -21,25 +21,25 @@ ROOMS = systems.System("two-rooms", SYSTEMS)
 
 
 @pytest.fixture(scope="module")
-def platform() -> Iterator[Platform]:
+def platform() -> Iterator[ClusterProvider]:
     chosen = choice.own_platform()
     yield chosen
     delivery.remove(ROOMS, chosen)
 
 
-def _sizes(platform: Platform, namespace: str = ROOMS.namespace) -> dict[str, int]:
+def _sizes(platform: ClusterProvider, namespace: str = ROOMS.namespace) -> dict[str, int]:
     """Instances that run, by workload."""
     words = ["--namespace", namespace, "get", "deployments,statefulsets", "-o", "json"]
     items = json.loads(kubectl.run(platform, words))["items"]
     return {item["metadata"]["name"]: item["status"].get("readyReplicas", 0) for item in items}
 
 
-def _in_the_cellar(platform: Platform, script: str) -> str:
+def _in_the_cellar(platform: ClusterProvider, script: str) -> str:
     words = ["--namespace", ROOMS.namespace, "exec", "cellar-0", "--", "sh", "-c", script]
     return kubectl.run(platform, words).strip()
 
 
-def test_a_system_sleeps_without_losing_anything(platform: Platform) -> None:
+def test_a_system_sleeps_without_losing_anything(platform: ClusterProvider) -> None:
     delivery.deliver(ROOMS, platform, Steps())
     assert systems.delivered(choice.chosen().connect())["two-rooms"] == "two-rooms"
     _in_the_cellar(platform, "echo wine > /data/barrel")
@@ -50,13 +50,13 @@ def test_a_system_sleeps_without_losing_anything(platform: Platform) -> None:
     assert _in_the_cellar(platform, "cat /data/barrel") == "wine"
 
 
-def test_a_delivery_wakes(platform: Platform) -> None:
+def test_a_delivery_wakes(platform: ClusterProvider) -> None:
     delivery.put_to_sleep([ROOMS], platform, Steps())
     delivery.deliver(ROOMS, platform, Steps())
     assert _sizes(platform) == {"hall": 2, "cellar": 1}
 
 
-def test_a_variant_takes_the_place_of_the_system_and_gives_it_back(platform: Platform) -> None:
+def test_a_variant_takes_the_place_of_the_system_and_gives_it_back(platform: ClusterProvider) -> None:
     harmless = catalogue(ROOMS)["TR-H-01"]
     saboteur = Saboteur(ROOMS, platform, Steps())
     saboteur.apply(harmless)
@@ -67,7 +67,7 @@ def test_a_variant_takes_the_place_of_the_system_and_gives_it_back(platform: Pla
     assert (_sizes(platform, "two-rooms-b"), _sizes(platform)) == ({}, {"hall": 2, "cellar": 1})
 
 
-def test_a_switch_is_read_and_turned_off(platform: Platform) -> None:
+def test_a_switch_is_read_and_turned_off(platform: ClusterProvider) -> None:
     def switch() -> str:
         words = ["--namespace", ROOMS.namespace, "exec", "deployment/hall", "--", "printenv", "SABOTAGE"]
         return kubectl.run(platform, words).strip()
@@ -82,7 +82,7 @@ def test_a_switch_is_read_and_turned_off(platform: Platform) -> None:
 
 
 @pytest.fixture(scope="module")
-def _all_systems(run: Run, platform: Platform, request: pytest.FixtureRequest) -> Iterator[None]:
+def _all_systems(run: Run, platform: ClusterProvider, request: pytest.FixtureRequest) -> Iterator[None]:
     later = itertools.takewhile(lambda test: test.path != request.path, reversed(request.session.items))
     room_is_needed = any(not test.get_closest_marker("around") for test in later)
     try:

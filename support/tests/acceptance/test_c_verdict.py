@@ -8,12 +8,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from support import lifecycle
-from support.components import diagnosis
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
+from holdfast.base.waiting import mismatch
+from holdfast.checks import diagnosis
+from holdfast.runner import lifecycle
+from holdfast.scenario.world import World
 from support.tests.running import own_run
-from support.waiting import mismatch
-from support.world import World
 
 pytestmark = pytest.mark.acceptance
 

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from support.platforms import conda
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.embedded.prebuilt import Prebuilt
+from holdfast.clusters import conda
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.embedded.prebuilt import Prebuilt
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, ask_database, within
 
@@ -34,7 +34,7 @@ def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run, tmp
         if ("conmon" in words[0] and any("holdfast-" in word for word in words)) or "/opt/holdfast/init.sh" in words:
             with suppress(ProcessLookupError):  # the death of its keeper has ended it meanwhile
                 os.kill(int(process.name), signal.SIGKILL)
-    assert within(20, lambda: not EmbeddedPlatform()._machines().running())  # seconds until the kernel has ended all
+    assert within(20, lambda: not EmbeddedProvider()._machines().running())  # seconds until the kernel has ended all
     up = run(HOLDFAST, "up")
     assert up.code == 0, up.trouble
     assert ask_database(run, _READ) == "1"
@@ -82,7 +82,7 @@ def test_without_a_conda_client_the_cluster_is_compiled_and_the_systems_hold_und
             (tmp_path / program.name).unlink(missing_ok=True)
             (tmp_path / program.name).symlink_to(program)
     # Prebuilt programs in the cache would be taken without a client, too.
-    cached = Prebuilt(EmbeddedPlatform().folders).is_there()
+    cached = Prebuilt(EmbeddedProvider().folders).is_there()
     without = {"PATH": str(tmp_path), "HOLDFAST_ROUTE": "compiled" if cached else None}
     assert run(HOLDFAST, "down").code == 0
     up = run(HOLDFAST, "up", "--system", "all", env=without)

@@ -15,17 +15,17 @@ from typing import Any
 
 import pytest
 
-from support.cluster.workloads import is_ready
-from support.faults.base import _MENDED_AFTER_S
-from support.faults.processes import Place
-from support.paths import project_dir
-from support.platforms import kubectl
-from support.platforms.base import NodeFaults
-from support.platforms.commands import CommandFailed
-from support.platforms.embedded.platform import EmbeddedPlatform
+from holdfast.base.paths import project_dir
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clusters import kubectl
+from holdfast.clusters.base import NodeFaults
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.faults.base import _MENDED_AFTER_S
+from holdfast.faults.processes import Place
+from holdfast.kube.workloads import is_ready
 from support.tests.acceptance.conftest import within
 from support.tests.acceptance.killed_run import FAULTS, MACHINE, SERVER, STORE, VOLUME
-from support.waiting import SYSTEM_CLOCK
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.killed]
 
@@ -47,13 +47,13 @@ def start(kind: str) -> subprocess.Popen[str]:
 
 
 def listed(*words: str) -> list[Json]:
-    found: list[Json] = json.loads(kubectl.run(EmbeddedPlatform(), [*words, "-o", "json"]))["items"]
+    found: list[Json] = json.loads(kubectl.run(EmbeddedProvider(), [*words, "-o", "json"]))["items"]
     return found
 
 
 def left() -> list[str]:
     """What of a fault is left: its record, stopped processes, a machine that is away, another template, a cut."""
-    platform = EmbeddedPlatform()
+    platform = EmbeddedProvider()
     faults = platform.node_faults
     found = [
         f"record {one['metadata']['name']}"
@@ -87,7 +87,7 @@ def there(place: Place, script: str) -> bool:
     """Whether a script finds something in a container."""
     words = ["-n", place.namespace, "exec", place.pod, "--", "sh", "-c", script]
     try:
-        return bool(kubectl.run(EmbeddedPlatform(), words).strip())
+        return bool(kubectl.run(EmbeddedProvider(), words).strip())
     except CommandFailed:
         # A container that is away has nothing of the fault in it; one that is there and cannot be asked is no proof.
         found = listed("-n", place.namespace, "get", "pods", "--field-selector", f"metadata.name={place.pod}")

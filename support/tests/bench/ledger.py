@@ -14,9 +14,9 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from support.observers.agent.notes import note
-from support.observers.attempts import Attempt
-from support.observers.ledger import StoredRow, compare, row_of_sale
+from holdfast.observer.agent.ledger_ids import note
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.ledger import StoredRow, compare, row_of_sale
 
 WRITES = 1_000_000
 MOST_SECONDS, MOST_MEGABYTES = 10.0, 500.0  # the promise

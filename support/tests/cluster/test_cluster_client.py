@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from support.cluster import ApiError, Cluster, Conflict, Forbidden, NotFound, WatchExpired
-from support.cluster.changes import Changes
-from support.cluster.clock import refined
-from support.cluster.errors import error_for
-from support.cluster.kinds import kind_of, kind_of_object
-from support.paths import project_dir
-from support.waiting import Deadline
+from holdfast.base.paths import examples_dir, project_dir
+from holdfast.base.waiting import Deadline
+from holdfast.kube import ApiError, Cluster, Conflict, Forbidden, NotFound, WatchExpired
+from holdfast.kube.changes import Changes
+from holdfast.kube.clock import refined
+from holdfast.kube.errors import error_for
+from holdfast.kube.kinds import kind_of, kind_of_object
 
 
 class Recorder:
@@ -182,7 +182,18 @@ def test_a_pod_is_asked_for_as_maintenance_does_it() -> None:
     assert refused.value.status == 429
 
 
-@pytest.mark.parametrize("folder", ["systems", "components", "faults", "evidence/diagnostics.py"])
+_JUDGING = [
+    *(
+        f"holdfast/{name}"
+        for name in ["scenario", "stores", "web", "workloads", "autoscaler", "quota", "configuration", "calls"]
+    ),
+    "holdfast/checks",
+    "holdfast/faults",
+    *(str(one.relative_to(project_dir() / "support")) for one in sorted(examples_dir().glob("*/binding"))),
+]
+
+
+@pytest.mark.parametrize("folder", [*_JUDGING, "holdfast/report/diagnostics.py"])
 def test_nothing_that_a_cluster_has_written_is_dated_by_the_suites_clock(folder: str) -> None:
     place = project_dir() / "support" / folder
     files = [place] if place.is_file() else list(place.rglob("*.py"))

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from support.cluster import ApiError, Cluster, ExecResult, Unreachable
+from holdfast.kube import ApiError, Cluster, ExecResult, Unreachable
 from support.tests.fakes.small_api import FOREVER, SUCCESS, Frame, SmallApi, small_api
 
 FAILED = (3, b'{"status": "Failure", "details": {"causes": [{"reason": "ExitCode", "message": "3"}]}}')

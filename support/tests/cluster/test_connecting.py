@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from support.cluster import Cluster
-from support.cluster.causes import START_ONE
-from support.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.kube import Cluster
+from holdfast.kube.causes import START_ONE
 from support.tests.fakes.small_api import SUCCESS, SmallApi, make_certificate, small_api
 
 GOOD = {"token": "good"}

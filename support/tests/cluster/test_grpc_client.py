@@ -10,13 +10,13 @@ from typing import Any
 import grpc
 import pytest
 
-from support.clients.answers import cause_of
-from support.clients.grpc import GrpcService
-from support.clients.http import Call
-from support.components.workloads import grpc_health
-from support.observers.agent.asks import ask
-from support.observers.observer import Observer
-from support.systems.svetu import api
+from holdfast.clients.answers import cause_of
+from holdfast.clients.grpc import GrpcService
+from holdfast.clients.http import Call
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.observer import Observer
+from holdfast.scenario import grpc_health
+from holdfast_examples.svetu.binding import api
 
 
 class Here(Observer):

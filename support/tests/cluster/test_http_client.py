@@ -7,13 +7,13 @@ from pathlib import Path
 
 import httpx
 
-from support.clients.http import PublicWay
-from support.observers.agent.web import exchange
+from holdfast.clients.http import IngressClient
+from holdfast.observer.agent.web import exchange
 from support.tests.fakes.small_api import make_certificate, small_api
 
 
-def way(handler: httpx.MockTransport) -> PublicWay:
-    made = PublicWay("http", "198.18.0.11", "shop.local", "run1")
+def way(handler: httpx.MockTransport) -> IngressClient:
+    made = IngressClient("http", "198.18.0.11", "shop.local", "run1")
     made._client = httpx.Client(transport=handler)
     return made
 
@@ -43,14 +43,14 @@ def test_a_body_is_sent_as_json_and_silence_is_an_answer() -> None:
 
 def test_an_entrance_that_is_called_by_its_address_is_told_the_name_in_the_handshake(tmp_path: Path) -> None:
     with small_api(make_certificate(tmp_path)) as api:
-        PublicWay("https", f"127.0.0.1:{api.port}", "shop.local:443", "run1").send("GET", "/")
+        IngressClient("https", f"127.0.0.1:{api.port}", "shop.local:443", "run1").send("GET", "/")
         asyncio.run(exchange(f"{api.url}/", "GET", {"Host": "shop.local"}, None, 5.0))
         assert api.called == ["shop.local", "shop.local"]
 
 
 def test_no_connection_is_kept_that_could_hide_an_outage(tmp_path: Path) -> None:
     with small_api(make_certificate(tmp_path)) as api:
-        entrance = PublicWay("https", f"127.0.0.1:{api.port}", "shop.local", "run1")
+        entrance = IngressClient("https", f"127.0.0.1:{api.port}", "shop.local", "run1")
         assert all(entrance.send("GET", "/").status for _ in range(2))
         assert len(api.called) == 2, "a handshake for each"
     assert entrance.send("GET", "/").status == 0

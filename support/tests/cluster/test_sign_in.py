@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from support.cluster import ApiError, Cluster
-from support.cluster.kubeconfig import Access
-from support.cluster.sign_in import SignIn
-from support.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.kube import ApiError, Cluster
+from holdfast.kube.authentication import SignIn
+from holdfast.kube.kubeconfig import Access
 from support.tests.fakes.small_api import make_certificate, small_api
 
 

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from support.clients.http import PublicWay
-from support.cluster import Cluster, Unreachable
-from support.faults import janitor_agent
+from holdfast.clients.http import IngressClient
+from holdfast.faults import janitor_agent
+from holdfast.kube import Cluster, Unreachable
 from support.tests.fakes.small_api import SmallApi, small_api
 
 
@@ -48,7 +48,7 @@ def test_an_answer_without_end_is_given_up(api: SmallApi, tmp_path: Path) -> Non
 def test_a_page_without_end_is_given_up(api: SmallApi) -> None:
     api.accepts = {""}
     with soon():
-        answer = PublicWay("http", f"127.0.0.1:{api.port}", "shop", "run").send("GET", "/drip", within=0.3)
+        answer = IngressClient("http", f"127.0.0.1:{api.port}", "shop", "run").send("GET", "/drip", within=0.3)
     assert (answer.status, "had not ended" in answer.error) == (0, True)
 
 

@@ -11,8 +11,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from support.clients.ways import Outcome, Way, try_ways
-from support.cluster.execution import ExecResult
+from holdfast.clients.reachability import Outcome, Way, try_ways
+from holdfast.kube.execution import ExecResult
 
 HOME = "127.0.0.1"
 ANSWERS = {b"P": b"+PONG\r\n", b"\0": b"N", b"G": b"HTTP/1.0 200 OK\r\n\r\n"}

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
-from support.cluster.workloads import instances, is_ready
-from support.profiles.model import Workload
-from support.running.needs import Needs
-from support.running.tags import needs
+from holdfast.kube.workloads import instances, is_ready
+from holdfast.profiles.model import Workload
+from holdfast.runner.needs import Needs
+from holdfast.runner.tags import needs
 from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.faults_fakes import PARTS, shop

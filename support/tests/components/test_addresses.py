@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from support.cluster import Json
-from support.components import readiness
-from support.components.services import Addresses
-from support.components.workloads.workloads import Parts, Workload
-from support.profiles import Profile
+from holdfast.kube import Json
+from holdfast.profiles import Profile
+from holdfast.scenario.services import Addresses
+from holdfast.scenario.workloads import Parts, Workload
+from holdfast.workloads import readiness
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 

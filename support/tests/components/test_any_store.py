@@ -12,36 +12,37 @@ from typing import Any
 
 import pytest
 
-from support.clients.sql import QuestionFailed
-from support.cluster.execution import ExecResult
-from support.components import leaders, volumes
-from support.components.installation import Clients, Installation
-from support.components.postgres import backup, failures, leadership, replication_at_rest
-from support.components.postgres.cluster import Postgres
-from support.components.postgres.settings import failover_settings
-from support.components.redis import memory
-from support.components.redis.cluster import Redis, agrees_on_one_master
-from support.components.traffic import Traffic
-from support.errors import ExitCode, Refusal
-from support.faults.processes import Place, ProcessesFrozen
-from support.faults.proof import FaultFailed
-from support.faults.sizes import InstancesStopped
-from support.faults.stores import ClientsHeld
-from support.limits import Limits
-from support.observers.attempts import Attempt
-from support.observers.run import ObserverError
-from support.paths import project_dir
-from support.profiles import load_profile
-from support.profiles.subject import about
-from support.running.needs import Needs
-from support.running.tags import find
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.paths import project_dir
+from holdfast.base.waiting import Broken, Deadline, eventually, mismatch
+from holdfast.checks import volumes
+from holdfast.clients.sql import QuestionFailed
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.sizes import InstancesStopped
+from holdfast.faults.stores import ClientsHeld
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.run import ObserverError
+from holdfast.profiles import load_profile
+from holdfast.profiles.subject import about
+from holdfast.runner.needs import Needs
+from holdfast.runner.tags import find
+from holdfast.scenario.installation import Clients, Installation
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.stores import leaders
+from holdfast.stores.postgres import backup, failures, leadership, replication_at_rest
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.settings import failover_settings
+from holdfast.stores.redis import memory
+from holdfast.stores.redis.cluster import Redis, agrees_on_one_master
 from support.tests.components.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
 from support.tests.components.test_shop_views import CACHE, POD, watched
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 from support.tests.running.test_settings import ORDERS, written
-from support.waiting import Broken, Deadline, eventually, mismatch
-from support.world import World
 
 SECOND = "  bills: {statefulset: bills, account: {secret: a/b}}\n"
 
@@ -55,7 +56,7 @@ def test_a_general_feature_knows_one_database_by_the_name_that_all_such_features
 
 @pytest.mark.parametrize("name", ["shop-database", "shop-cache"])
 def test_the_shop_s_own_stores_are_described_without_a_word_about_the_shop(name: str) -> None:
-    profile = load_profile(str(project_dir() / "support/tests/profiles" / f"{name}.yaml"))
+    profile = load_profile(str(project_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
     (entry,) = [*profile.postgres, *profile.redis]
     assert about(profile, entry).lacking("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
     assert (profile.own, profile.allow.data_loss) == ({}, "")
@@ -87,7 +88,7 @@ def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, ki
     _moved(world.installation.cluster, kind)  # type: ignore[arg-type]
     database = world.the(Postgres)
     assert database.leader_record() == (NAMES[0], "10.0.0.0")
-    assert database.unrest(Deadline(1)) == []
+    assert database.unsettled(Deadline(1)) == []
 
 
 def test_an_address_for_writes_that_leads_to_a_copy_is_named(world: World) -> None:  # noqa: F811

@@ -12,22 +12,22 @@ from typing import Any
 import pytest
 from hamcrest import equal_to, has_property
 
-from support.clients.http import trace_id, traceparent
-from support.components import incident
-from support.components.calls import disturbed
-from support.components.calls.counted import called, count
-from support.components.calls.order import called_in_turn, held_up
-from support.components.calls.proxy import proxy_of
-from support.components.calls.traces import Span, read_spans, show_each_service
-from support.faults.base import FaultRunner
-from support.faults.guards import Guards
-from support.faults.intents import InContainer, read_all
-from support.faults.proof import FaultFailed
-from support.observers.attempts import Attempt
+from holdfast.base.waiting import Unknown, eventually
+from holdfast.calls import proxy_faults
+from holdfast.calls.call_counts import called, count
+from holdfast.calls.order import called_in_turn, held_up
+from holdfast.calls.proxy import proxy_of
+from holdfast.calls.traces import Span, read_spans, show_each_service
+from holdfast.clients.http import trace_id, traceparent
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.intents import InContainer, read_all
+from holdfast.faults.proof import FaultFailed
+from holdfast.observer.attempts import Attempt
+from holdfast.scenario import incident
 from support.tests.fakes.proxy_fake import CUT, NOTHING, PRICE, STOCK, ProxyCluster, running_proxy
-from support.waiting import Unknown, eventually
 
-VICTIMS = {one.name: one for one in disturbed.victims([STOCK, PRICE])}
+VICTIMS = {one.name: one for one in proxy_faults.victims([STOCK, PRICE])}
 
 
 class Scene:
@@ -61,7 +61,7 @@ def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[An
         made.runner.inject(fault, alongside=bool(made.runner.open))
 
     monkeypatch.setattr(incident, "let_happen", let_happen)
-    monkeypatch.setattr(disturbed, "injector", lambda _: made.runner)
+    monkeypatch.setattr(proxy_faults, "injector", lambda _: made.runner)
     yield made
     made.runner.end_all()
 
@@ -117,8 +117,8 @@ def test_only_the_next_call_is_hit(
 
 
 def test_two_services_are_disturbed_at_once_and_the_janitor_can_end_both(running: ProxyCluster, scene: Any) -> None:
-    disturbed.delay(scene, STOCK, 0.2, 20)
-    disturbed.disturb(scene, PRICE, "kind=status,arg=500,match=/one", 20)
+    proxy_faults.delay(scene, STOCK, 0.2, 20)
+    proxy_faults.disturb(scene, PRICE, "kind=status,arg=500,match=/one", 20)
     started = time.monotonic()
     assert running.call(STOCK) == 200
     assert time.monotonic() - started >= 0.2
@@ -152,7 +152,7 @@ def test_a_proxy_that_knows_no_such_service_is_noticed(running: ProxyCluster, sc
 
 def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyCluster, scene: Any) -> None:
     proxy, told = proxy_of(running.installation), [f"the {PRICE} was only called when the {STOCK} had answered"]
-    disturbed.delay(scene, STOCK, 0.2, 20)
+    proxy_faults.delay(scene, STOCK, 0.2, 20)
     running.call(STOCK, request="in-turn")
     running.call(PRICE, request="in-turn")
     eventually(lambda _: called_in_turn(proxy, ["in-turn"]), equal_to(told), 5, "The calls must be in the log")

@@ -10,21 +10,21 @@ from typing import Any, cast
 
 import pytest
 
-from support.cluster import control_plane
-from support.components import nodes
-from support.components.autoscaler import autoscaler, latency, load_peak, samples, sizes
-from support.components.autoscaler.autoscaler import Figures
-from support.components.autoscaler.samples import Sample
-from support.components.autoscaler.scaling import ScalingSettings
-from support.components.workloads.workloads import PartState, Pod
-from support.evidence.charts import FAIL, OK, ChartPoint, ChartSeries
-from support.evidence.growth_chart import GrowthChart, SizePoint, growth_chart
-from support.matchers import ComplaintMatcher
-from support.observers.attempts import Attempt
-from support.observers.load import LoadPlan, LoadResult, read_lines
-from support.observers.verdicts import Verdict
+from holdfast.autoscaler import autoscaler, latency, load_peak, samples, sizes
+from holdfast.autoscaler.autoscaler import PodMetrics
+from holdfast.autoscaler.samples import Sample
+from holdfast.autoscaler.scaling import ScalingSettings
+from holdfast.base.matchers import ComplaintMatcher
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import nodes
+from holdfast.kube import control_plane
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.load import LoadPlan, LoadResult, read_lines
+from holdfast.observer.verdicts import Verdict
+from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
+from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
+from holdfast.scenario.workloads import PartState, Pod
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Unknown, mismatch
 
 PLAN = LoadPlan("http://x/", 2, 2, {"Authorization": "Bearer x"})
 AGREED = SHOP.autoscaler
@@ -122,7 +122,7 @@ HPA: dict[str, Any] = {
         "conditions": [{"type": "AbleToScale", "status": "True"}, {"type": "ScalingActive", "status": "True"}],
     },
 }
-FRESH = Figures({"cpu": 0.1}, {"a": 8.0, "b": 9.0})
+FRESH = PodMetrics({"cpu": 0.1}, {"a": 8.0, "b": 9.0})
 VIEW = autoscaler.view_of(HPA, FRESH, ["a", "b"])
 STRICTER = {"type": "Resource", "resource": {"name": "cpu", "target": {"averageUtilization": 30}}}
 EXTERNAL = {"type": "External", "external": {"metric": {"name": "queue"}, "target": {"averageValue": "1"}}}
@@ -181,10 +181,10 @@ CASES: dict[str, Callable[[], Case]] = {
         autoscaler.sees_fresh_figures(60),
         VIEW,
         (autoscaler.AutoscalerView(exists=False), "there is no autoscaler"),
-        (replace(VIEW, figures=Figures(error="503")), "autoscaler has no metrics: metrics API not available (503)"),
+        (replace(VIEW, figures=PodMetrics(error="503")), "autoscaler has no metrics: metrics API not available (503)"),
         (replace(VIEW, sees={"cpu": "20 %"}), "sees no memory use"),
         (replace(VIEW, conditions={"ScalingActive": "FailedGet: x"}), "not ScalingActive: FailedGet: x"),
-        (replace(VIEW, figures=Figures({}, {"a": 8.0, "b": 75.0})), "the figure of b is 75 s old"),
+        (replace(VIEW, figures=PodMetrics({}, {"a": 8.0, "b": 75.0})), "the figure of b is 75 s old"),
         (replace(VIEW, instances=["a", "b", "c"]), "there is no figure of c"),
         (replace(VIEW, instances=[]), "no instance is ready"),
     ),

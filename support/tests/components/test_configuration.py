@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from support.components.configuration import configuration, in_use
-from support.components.installation import Versions
-from support.components.looked_up import is_as_agreed
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.configuration import configuration, in_use
+from holdfast.scenario.inspection_results import is_as_agreed
+from holdfast.scenario.installation import Versions
 from support.tests.fakes.shop_profile import SHOP as PROFILE
-from support.waiting import Unknown, mismatch
 
 AGREED = PROFILE.configuration
 LONG = "kQ9-vTz3wYx7Lm2Rb8Nc4Hd6Jf1Gs5Pa0Ue_Zi-Oo_Ty3Wr7Ek9Vn"  # as random as a delivered one, and nobody's

@@ -6,15 +6,15 @@ from typing import Any
 
 import pytest
 
-from support.components.installation import InsideWay
-from support.components.web import written
-from support.components.web.written import Written, is_all_there, try_out
-from support.observers.agent.notes import note
-from support.observers.attempts import Attempt, Outcome
-from support.observers.ledger import LedgerVerdict, compare
-from support.profiles.website import Write
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.observer.agent.ledger_ids import note
+from holdfast.observer.attempts import Attempt, Outcome
+from holdfast.observer.ledger import LedgerVerdict, compare
+from holdfast.profiles.website import Write
+from holdfast.scenario.installation import InClusterClient
+from holdfast.web import read_back
+from holdfast.web.read_back import Written, is_all_there, try_out
 from support.tests.fakes.notes_fake import Notes
-from support.waiting import Unknown, mismatch
 
 LEDGER = "r7-ab12cd"
 BY_NAME = Write(path="/notes", body={"key": "{id}"}, read="/notes/{id}", remove="/notes/{id}")
@@ -25,11 +25,11 @@ WRITES = 500
 
 @pytest.fixture(autouse=True)
 def _short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(written, "_SHOWN_S", 0.05)
+    monkeypatch.setattr(read_back, "_SHOWN_S", 0.05)
 
 
-def way(notes: Any) -> InsideWay:
-    return InsideWay(notes, "http://notes.home:8000", "notes:8000", "r7")
+def way(notes: Any) -> InClusterClient:
+    return InClusterClient(notes, "http://notes.home:8000", "notes:8000", "r7")
 
 
 def write(kept: Written, number: int = WRITES, outcome: Outcome = "ok") -> list[Attempt]:

@@ -8,21 +8,21 @@ from typing import Any, cast
 
 import pytest
 
-from support.components import cold_start, served
-from support.components.installation import Clients
-from support.components.postgres import leadership, rejoin
-from support.components.postgres.failover import Failover, late_although_writable, why_late
-from support.components.postgres.settings import failover_settings
-from support.components.traffic import Traffic
-from support.matchers import ComplaintMatcher
-from support.observers import bars
-from support.observers.attempts import Attempt, Outcome
-from support.observers.downtime import Downtime, Moment, Outage, back_since
-from support.systems.jewelry_shop import said_in_outage as away
-from support.systems.jewelry_shop.customers import ALIVE, READY
-from support.systems.jewelry_shop.sign_in import kept_session
+from holdfast.base.matchers import ComplaintMatcher
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import cold_start, served
+from holdfast.observer import recovery_budget
+from holdfast.observer.attempts import Attempt, Outcome
+from holdfast.observer.downtime import Downtime, Moment, Outage, back_since
+from holdfast.scenario.installation import Clients
+from holdfast.scenario.traffic import Traffic
+from holdfast.stores.postgres import leadership, rejoin
+from holdfast.stores.postgres.failover import Failover, late_although_writable, why_late
+from holdfast.stores.postgres.settings import failover_settings
+from holdfast_examples.jewelry_shop.binding import said_in_outage as away
+from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY
+from holdfast_examples.jewelry_shop.binding.sign_in import kept_session
 from support.tests.components.test_shop_views import DATABASE, with_member
-from support.waiting import Unknown, mismatch
 
 ENTRY = leadership.HistoryEntry(True, "no recovery target", "2026-01-01", "db-1")
 CHANGE = leadership.Change("db-0", ["db-1"], ENTRY)
@@ -186,11 +186,11 @@ def test_failures_before_the_fault_are_told() -> None:
 def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
     settings = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
     story = Failover(*cast("tuple[Any, Any, Any, Any]", (None,) * 4), settings)
-    story.bar = bars.planned_handover()
+    story.bar = recovery_budget.planned_handover()
     assert story.blame(5) == []
-    story.bar, story.causes = bars.lost_follower(float("inf"), 2), ["a silent follower is never dropped"]
+    story.bar, story.causes = recovery_budget.lost_follower(float("inf"), 2), ["a silent follower is never dropped"]
     assert story.blame(10) == ["a silent follower is never dropped"]
-    story.bar, story.causes = bars.lost_follower(30, 2), []
+    story.bar, story.causes = recovery_budget.lost_follower(30, 2), []
     assert "wal_sender_timeout 30 s" in story.blame(10)[0]
     story.causes = ["a silent follower is never dropped"]
     story.bar = settings.takeover()
@@ -215,7 +215,7 @@ def test_writes_after_the_observer_was_lost_are_neither_known_nor_unasked_for() 
             def attempts() -> Sequence[Attempt]:
                 return sales("ok", "ok")
 
-    from support.observers.ledger import StoredRow
+    from holdfast.observer.ledger import StoredRow
 
     traffic = Traffic(cast(Any, Run()), "l", "sales")
     rows = [StoredRow("sales", seq, "") for seq in range(4)]

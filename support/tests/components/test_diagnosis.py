@@ -10,19 +10,19 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.cluster.errors import NotFound, error_for
-from support.components import diagnosis
-from support.components.diagnosis import Finding
-from support.components.installation import Clients
-from support.components.postgres.cluster import Postgres
-from support.components.postgres.settings import failover_settings
-from support.components.services import Addresses
-from support.components.workloads.workloads import Parts
-from support.evidence.outcome import BROKEN, FAILED, PASSED, Outcome, explained
-from support.systems.jewelry_shop.settings import Own
-from support.systems.jewelry_shop.shop import JewelryShop
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import diagnosis
+from holdfast.checks.diagnosis import Finding
+from holdfast.kube.errors import NotFound, error_for
+from holdfast.report.outcome import BROKEN, FAILED, PASSED, Outcome, explained
+from holdfast.scenario.installation import Clients
+from holdfast.scenario.services import Addresses
+from holdfast.scenario.workloads import Parts
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.settings import failover_settings
+from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Unknown, mismatch
 
 NS = "jewelry-shop"
 NOW = datetime(2026, 1, 1, tzinfo=UTC)  # by the clock of the cluster, which is not that of the suite

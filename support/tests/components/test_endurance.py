@@ -7,21 +7,21 @@ from typing import Any
 
 import pytest
 
-from support.clients.sql import place_of
-from support.components import served
-from support.components.calls import counted, pauses
-from support.components.calls.proxy import CallProxy
-from support.components.configuration import changed
-from support.components.diagnosis import faults_of_others
-from support.components.postgres import tables
-from support.components.web.endurance import MEMORY, Endurance, needs_no_more
-from support.faults.base import Injection
-from support.faults.intents import Intent
-from support.faults.processes import Place
-from support.faults.releases import Released
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.calls import backoff, call_counts
+from holdfast.calls.proxy import CallProxy
+from holdfast.checks import served
+from holdfast.checks.diagnosis import faults_of_others
+from holdfast.clients.sql import place_of
+from holdfast.configuration import overrides
+from holdfast.faults.base import Injection
+from holdfast.faults.intents import Intent
+from holdfast.faults.processes import Place
+from holdfast.faults.releases import Released
+from holdfast.stores.postgres import tables
+from holdfast.web.endurance import MEMORY, Endurance, needs_no_more
 from support.tests.controls.control import fake
 from support.tests.controls.customers import FAULT, attempts, customers
-from support.waiting import Unknown, mismatch
 
 MEGABYTE = 2**20
 
@@ -74,9 +74,9 @@ def proxy(*lines: Mapping[str, object]) -> Any:
 
 
 def test_a_deadline_of_grpc_is_read_in_any_unit() -> None:
-    assert counted.are_at_most(0.5).matches(["498m", "501m", "499800u"])
-    assert "for up to 30 s" in mismatch(counted.are_at_most(0.5), ["30S"])
-    assert "for up to inf s" in mismatch(counted.are_at_most(0.5), ["-"])
+    assert call_counts.are_at_most(0.5).matches(["498m", "501m", "499800u"])
+    assert "for up to 30 s" in mismatch(call_counts.are_at_most(0.5), ["30S"])
+    assert "for up to inf s" in mismatch(call_counts.are_at_most(0.5), ["-"])
 
 
 def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
@@ -90,12 +90,12 @@ def test_pauses_of_a_failing_service_are_read_from_its_calls(monkeypatch: pytest
     seconds = [0.0, 1.0, 1.1, 31.5, 62.0, *(62.1 + one / 10 for one in range(30))]
     fault = proxy().disturbance("stock", "kind=status,arg=500", 39)
     calls = [{"start_ms": one * 1000, "fault": fault.id if 1 <= one < 40 else "-"} for one in [-100.0, *seconds]]
-    monkeypatch.setattr(pauses, "proxy_of", lambda _: fake(calls=lambda _: calls))
-    tries = pauses.look(fake(installation=fake(), incident=fake(injection=fake(fault=fault))), "stock", 30)
+    monkeypatch.setattr(backoff, "proxy_of", lambda _: fake(calls=lambda _: calls))
+    tries = backoff.look(fake(installation=fake(), incident=fake(injection=fake(fault=fault))), "stock", 30)
     assert [round(one, 1) for one in tries.pauses] == [30.4, 30.5]
-    assert pauses.are_kept(30).matches(tries)
+    assert backoff.are_kept(30).matches(tries)
     for wrong, since in (([], 900), ([30.4], 50), ([30.4, 35], 50), ([31, 31], 1)):
-        assert not pauses.are_kept(30).matches(pauses.Tries(wrong, since))
+        assert not backoff.are_kept(30).matches(backoff.Tries(wrong, since))
 
 
 def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -109,9 +109,9 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         patched.append(asked[2])
         return asked[2]
 
-    monkeypatch.setattr(changed, "injector", lambda _: fake(open=open_, inject=inject))
-    monkeypatch.setattr(changed, "look_at", lambda *_: fake(body={}, pods=[]))
-    monkeypatch.setattr(changed, "rolled_out", lambda _: True)
+    monkeypatch.setattr(overrides, "injector", lambda _: fake(open=open_, inject=inject))
+    monkeypatch.setattr(overrides, "look_at", lambda *_: fake(body={}, pods=[]))
+    monkeypatch.setattr(overrides, "rolled_out", lambda _: True)
     system = fake(
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",
@@ -119,8 +119,8 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         cluster=fake(patch=patch),
     )
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))
-    changed.change(world, "till", {"SHARE": "10"}, "a tenth")
-    changed.change(world, "till", {"SHARE": "25"}, "a quarter")
+    overrides.change(world, "till", {"SHARE": "10"}, "a tenth")
+    overrides.change(world, "till", {"SHARE": "25"}, "a quarter")
     ((fault,),) = [[one.fault for one in open_]]
     assert isinstance(fault, Released)
     assert fault.what == "a quarter"

@@ -8,15 +8,17 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.components import served
-from support.components.incident import Incident
-from support.components.postgres import ledger
-from support.components.postgres.failover import Failover, SecondFailure, judge_second
-from support.components.redis.failover import MasterFailover
-from support.components.traffic import DIRECT, Traffic
-from support.limits import Limits
-from support.observers.downtime import Moment
-from support.systems.jewelry_shop.customers import SALES
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import served
+from holdfast.observer.downtime import Moment
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import DIRECT, Traffic
+from holdfast.scenario.world import World
+from holdfast.stores.postgres import ledger
+from holdfast.stores.postgres.failover import Failover, SecondFailure, judge_second
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.components.test_shop_views import CACHE, DATABASE, POD, watched
 from support.tests.controls.control import fake
 from support.tests.controls.customers import (
@@ -31,8 +33,6 @@ from support.tests.controls.customers import (
     failover,
     happened,
 )
-from support.waiting import Unknown, mismatch
-from support.world import World
 
 
 def seen_by(incident: Any) -> Any:

@@ -16,28 +16,28 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.components.autoscaler import load_calibration, load_peak, samples
-from support.components.autoscaler.autoscaler import read_figures
-from support.components.autoscaler.samples import Sample
-from support.components.quota import usage
-from support.components.web import crowd
-from support.components.workloads.workloads import Workload, read_pod
-from support.errors import Refusal
-from support.faults.intents import ByPatch
-from support.faults.proof import FaultFailed
-from support.faults.sizes import SizeSet
-from support.observers import load as loading
-from support.observers.load import Generator, LoadPlan, LoadResult, LoadRun, together
-from support.platforms import load_generator
-from support.platforms.embedded import programs
-from support.profiles import load_profile
-from support.profiles.observer import Source
-from support.progress import Steps
+from holdfast.autoscaler import load_calibration, load_peak, samples
+from holdfast.autoscaler.autoscaler import read_figures
+from holdfast.autoscaler.samples import Sample
+from holdfast.base.errors import Refusal
+from holdfast.base.progress import Steps
+from holdfast.base.waiting import Unknown
+from holdfast.clusters import load_generator
+from holdfast.clusters.embedded import programs
+from holdfast.faults.intents import ByPatch
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.sizes import SizeSet
+from holdfast.observer import load as loading
+from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, together
+from holdfast.profiles import load_profile
+from holdfast.profiles.observer import Source
+from holdfast.quota import usage
+from holdfast.scenario.workloads import Workload, read_pod
+from holdfast.web import load_ramp
 from support.tests.components.test_capacity import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
 from support.tests.fakes.faults_fakes import FakeCluster, machine
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Unknown
 
 PLAN = LoadPlan("http://x/", 2, 2, {"Authorization": "Bearer x"})
 _REPLACED = replace(SAMPLE, living=["a", "b", "d"], ready=["a", "b", "d"])
@@ -202,17 +202,17 @@ def test_every_request_of_a_load_is_counted() -> None:
 
 def test_a_crowd_is_judged_by_the_moments_at_which_each_was_to_come() -> None:
     served = [replace(attempt(at / 10), planned=at / 10 - 0.2, end=at / 10 + 0.4) for at in range(100)]
-    got = crowd.what_they_got(
+    got = load_ramp.what_they_got(
         LoadResult((*served[:95], *(replace(one, outcome="fail") for one in served[95:])), 100), 10
     )
     assert (got.requests, got.failed, round(got.p95, 3)) == (100, 5, 0.6)
     with pytest.raises(Unknown, match="did not come as planned"):
-        crowd.what_they_got(LoadResult(tuple(served), 200), 10)
+        load_ramp.what_they_got(LoadResult(tuple(served), 200), 10)
 
 
 def test_a_quiet_beginning_does_not_hide_a_slow_peak() -> None:
     served = tuple(replace(attempt(at / 10), end=at / 10 + (0.9 if at >= 97 else 0.1)) for at in range(100))
-    waited = [crowd.what_they_got(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
+    waited = [load_ramp.what_they_got(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
     assert waited == pytest.approx([0.1, 0.9])
 
 

@@ -8,22 +8,22 @@ from typing import Any
 
 import pytest
 
-from support.clients.sql import Row
-from support.components.fault_injection import injector
-from support.components.installation import Installation
-from support.components.postgres.cluster import Postgres
-from support.components.redis.cluster import Redis
-from support.errors import Refusal
-from support.faults.base import FaultRunner
-from support.faults.guards import Guards
-from support.limits import Limits
-from support.profiles import load_profile
-from support.profiles.live import completed
+from holdfast.base.errors import Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clients.sql import Row
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.profiles import load_profile
+from holdfast.profiles.live import completed
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.world import World
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.redis.cluster import Redis
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.running.test_settings import ORDERS, written
-from support.waiting import Deadline, Unknown
-from support.world import World
 
 SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
 

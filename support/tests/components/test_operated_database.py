@@ -7,18 +7,18 @@ from typing import Any
 
 import pytest
 
-from support.clients.sql import Row
-from support.components.fault_injection import injector
-from support.components.installation import Clients
-from support.components.postgres.cluster import Postgres
-from support.components.postgres.leadership import HistoryEntry
-from support.observers import bars
+from holdfast.base.waiting import Deadline
+from holdfast.clients.sql import Row
+from holdfast.observer import recovery_budget
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.installation import Clients
+from holdfast.scenario.world import World
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.leadership import HistoryEntry
 from support.tests.components.test_one_database import SPACE, over
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.running.test_settings import written
-from support.waiting import Deadline
-from support.world import World
 
 PROFILE = """
 promises: [postgres]
@@ -135,5 +135,5 @@ def test_an_operator_that_may_not_act_is_named(world: World, note: dict[str, str
 
 
 def test_copies_that_ask_for_a_new_leader_too_rarely_are_the_cause_of_a_slow_handover() -> None:
-    assert "the largest part is wal_retrieve_retry_interval 5 s" in bars.planned_handover(5).cause(5)
-    assert bars.planned_handover(0.5).cause(5) == ""
+    assert "the largest part is wal_retrieve_retry_interval 5 s" in recovery_budget.planned_handover(5).cause(5)
+    assert recovery_budget.planned_handover(0.5).cause(5) == ""

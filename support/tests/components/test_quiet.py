@@ -8,21 +8,21 @@ from typing import Any
 
 import pytest
 
-from support.cluster import Json, NotFound
-from support.components.workloads import restarts
-from support.components.workloads.workloads import Parts
-from support.faults import history
-from support.profiles.model import Workload
+from holdfast.base.waiting import mismatch
+from holdfast.faults import history
+from holdfast.kube import Json, NotFound
+from holdfast.profiles.model import Workload
+from holdfast.scenario.workloads import Parts
+from holdfast.workloads import restarts
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
-from support.waiting import mismatch
 
 NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
-LIFE = restarts.Life("redis", "redis-0", "u0", "redis", 1, "", None)
+LIFE = restarts.ContainerRestarts("redis", "redis-0", "u0", "redis", 1, "", None)
 KILLED = restarts.End("Error", 137, NOON + timedelta(minutes=5))
 
 
-def lives(*found: restarts.Life, desired: int = 1, faults: Any = ()) -> restarts.Lives:
+def lives(*found: restarts.ContainerRestarts, desired: int = 1, faults: Any = ()) -> restarts.Lives:
     return restarts.Lives(found, {"redis": desired}, {"redis": NOON}, faults)
 
 
@@ -36,7 +36,7 @@ def lives(*found: restarts.Life, desired: int = 1, faults: Any = ()) -> restarts
         (replace(LIFE, waiting="ImagePullBackOff"), "is kept from running: ImagePullBackOff"),
     ],
 )
-def test_a_part_that_has_failed_is_named(life: restarts.Life, words: str) -> None:
+def test_a_part_that_has_failed_is_named(life: restarts.ContainerRestarts, words: str) -> None:
     assert words in mismatch(restarts.have_not_failed(), lives(life))
 
 
@@ -50,7 +50,7 @@ def test_a_part_that_has_failed_is_named(life: restarts.Life, words: str) -> Non
         replace(LIFE, last=restarts.End("Unknown", 255, KILLED.at)),  # away with its machine
     ],
 )
-def test_what_is_no_failure_is_not_blamed(life: restarts.Life) -> None:
+def test_what_is_no_failure_is_not_blamed(life: restarts.ContainerRestarts) -> None:
     assert restarts.have_not_failed().matches(lives(life))
 
 

@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
-from support.clients.http import Answer
-from support.components.refusals import (
+from holdfast.base.waiting import Broken, Unknown, mismatch
+from holdfast.clients.http import Answer
+from holdfast.scenario.refusals import (
     Attempt,
     Reason,
     Tried,
@@ -17,8 +18,7 @@ from support.components.refusals import (
     is_refused_because,
     mistakes_of,
 )
-from support.components.web.request_logs import CustomerRequests
-from support.waiting import Broken, Unknown, mismatch
+from holdfast.web.request_logs import CustomerRequests
 
 TAKEN = Reason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 

@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from support.components import volumes
-from support.components.looked_up import is_as_agreed
-from support.components.quota import capacity, quota
-from support.components.refusals import TOO_MUCH, is_refused_because
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import volumes
+from holdfast.quota import capacity, quota
+from holdfast.scenario.inspection_results import is_as_agreed
+from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Unknown, mismatch
 
 PROFILE = SHOP
 SIZES = PROFILE.container_sizes
@@ -84,8 +84,8 @@ MEMORY = "needs more memory than one instance may have"
 RULE = 'pods "x" is forbidden: maximum memory usage per Container is 1Gi, but limit is 1181116007'
 
 
-def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, left: Any = ()) -> quota.Newcomer:
-    return quota.Newcomer(demand, created, refusal, left)
+def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, left: Any = ()) -> quota.AdmissionAttempt:
+    return quota.AdmissionAttempt(demand, created, refusal, left)
 
 
 @pytest.mark.parametrize(
@@ -96,7 +96,7 @@ def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, lef
         (newcomer(refusal="exceeded quota: q"), 'does not name the rule "maximum memory usage per Container"'),
     ],
 )
-def test_a_budget_that_is_not_enforced_is_named(seen: quota.Newcomer, words: str) -> None:
+def test_a_budget_that_is_not_enforced_is_named(seen: quota.AdmissionAttempt, words: str) -> None:
     assert is_refused_because(TOO_MUCH).matches(newcomer())
     assert words in mismatch(is_refused_because(TOO_MUCH), seen)
 
@@ -106,7 +106,7 @@ def test_what_is_left_of_a_refused_program_is_named() -> None:
     assert mismatch(quota.has_left_nothing(), newcomer(left=["newcomer-1"])) == "newcomer-1 is left behind"
 
 
-def without_sizes(**resources: Any) -> quota.Newcomer:
+def without_sizes(**resources: Any) -> quota.AdmissionAttempt:
     given = {"limits": SIZES.default, "requests": SIZES.default_request, **resources} if SIZES else {}
     return newcomer("does not say what it needs", {"spec": {"containers": [{"resources": given}]}}, "")
 

@@ -8,18 +8,17 @@ from typing import Any
 
 import pytest
 
-from support.clients.http import Answer
-from support.components import background_jobs
-from support.components.redis import durability, failover, roles
-from support.components.redis.cluster import CacheView, Server
-from support.components.workloads.workloads import Pod
-from support.observers.attempts import Attempt
-from support.observers.ledger import LedgerVerdict
-from support.observers.observer import ObserverError
-from support.systems.jewelry_shop.background import queued_work
-from support.systems.jewelry_shop.sales import baskets
-from support.systems.jewelry_shop.sign_in import web_session
-from support.waiting import Unknown, mismatch
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.clients.http import Answer
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.ledger import LedgerVerdict
+from holdfast.observer.observer import ObserverError
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.redis import durability, failover, roles
+from holdfast.stores.redis.cluster import CacheView, Server
+from holdfast_examples.jewelry_shop.binding.background import jobs, queued_work
+from holdfast_examples.jewelry_shop.binding.sales import baskets
+from holdfast_examples.jewelry_shop.binding.sign_in import web_session
 
 POD = Pod("redis-0", "u0", "10.0.0.1", "n1", True, "r1", {}, 0, False, "")
 
@@ -286,19 +285,19 @@ def asked(number: int, outcome: Any = "ok", job: str = "") -> Attempt:
     return Attempt("jobs", number, number, number, number + 0.1, outcome, facts=facts)
 
 
-def job(name: str, **change: Any) -> background_jobs.StoredJob:
-    return replace(background_jobs.StoredJob(name, "DONE", True, 5, 5, 5, True, seconds=3.0), **change)
+def job(name: str, **change: Any) -> jobs.StoredJob:
+    return replace(jobs.StoredJob(name, "DONE", True, 5, 5, 5, True, seconds=3.0), **change)
 
 
 ASKED = [asked(number) for number in range(40)]
 JOBS = [job(f"j{number}") for number in range(40)]
-WORK = background_jobs.AcceptedJobs(ASKED, JOBS, 10.0)
+WORK = jobs.AcceptedJobs(ASKED, JOBS, 10.0)
 
 
 def test_work_that_is_done_once_is_accepted() -> None:
-    assert background_jobs.is_finished_once(45).matches(WORK)
+    assert jobs.is_finished_once(45).matches(WORK)
     late_answer = replace(WORK, asked=[*ASKED, asked(40, "info")], stored=[*JOBS, job("j40")])
-    assert background_jobs.is_finished_once(45).matches(late_answer)
+    assert jobs.is_finished_once(45).matches(late_answer)
 
 
 @pytest.mark.parametrize(
@@ -316,14 +315,14 @@ def test_work_that_is_done_once_is_accepted() -> None:
 )
 def test_work_that_went_wrong_is_named(change: dict[str, Any], words: str) -> None:
     seen = replace(WORK, causes=["application does not follow the cache master"], **change)
-    text = mismatch(background_jobs.is_finished_once(45), seen)
+    text = mismatch(jobs.is_finished_once(45), seen)
     assert text.startswith("application does not follow the cache master")
     assert words in text
 
 
 def test_too_little_work_proves_nothing() -> None:
     with pytest.raises(Unknown):
-        background_jobs.is_finished_once(45).matches(replace(WORK, asked=ASKED[:20], stored=JOBS[:20]))
+        jobs.is_finished_once(45).matches(replace(WORK, asked=ASKED[:20], stored=JOBS[:20]))
 
 
 def test_cookies_of_an_answer_are_sent_back() -> None:

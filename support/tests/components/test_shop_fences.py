@@ -8,14 +8,14 @@ from typing import Any, cast
 
 import pytest
 
-from support.clients.ways import Outcome, Tried, Way, judge, knock, try_ways
-from support.cluster import Cluster
-from support.cluster.execution import ExecResult
-from support.components import network_policies
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import network_policies
+from holdfast.clients.reachability import Outcome, Tried, Way, judge, knock, try_ways
+from holdfast.kube import Cluster
+from holdfast.kube.execution import ExecResult
 from support.tests.components.test_shop_views import POD
 from support.tests.controls.control import fake
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Unknown, mismatch
 
 WAY = Way("redis-0:6379", "10.0.0.1", 6379, "redis")
 

@@ -11,14 +11,14 @@ from typing import Any
 
 import pytest
 
-from support.clients.http import Answer
-from support.cluster import ApiError
-from support.components.quota import usage
-from support.components.web import logs, metrics, secrets_in_logs
-from support.systems.jewelry_shop import counters, health_pages, logged_day
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.clients.http import Answer
+from holdfast.kube import ApiError
+from holdfast.quota import usage
+from holdfast.web import logs, metrics, secrets_in_logs
+from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_day
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
-from support.waiting import Unknown, mismatch
 
 OK: dict[str, Any] = {"status": "ok"}
 AWAY = {"status": "unavailable", "reason": "no answer", "message": "no answer"}
@@ -155,7 +155,7 @@ def test_without_readings_nothing_is_said_of_counters() -> None:
         metrics.match_the_traffic().matches(replace(COUNTED, readings={}))
 
 
-FIGURE = usage.Figure("a", 12.0, {"django": (Decimal("0.01"), Decimal(1024))})
+FIGURE = usage.PodUsage("a", 12.0, {"django": (Decimal("0.01"), Decimal(1024))})
 USAGE = usage.Usage({"a": frozenset({"django"})}, [FIGURE], "")
 
 

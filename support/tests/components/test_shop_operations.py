@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from support.clients.http import Answer
-from support.components.workloads import hung_instance, replacement, rollout
-from support.components.workloads.workloads import Pod
-from support.observers.verdicts import Service
-from support.systems.jewelry_shop.sales import exports
+from holdfast.base.waiting import Broken, Unknown, mismatch
+from holdfast.clients.http import Answer
+from holdfast.observer.verdicts import Service
+from holdfast.scenario.workloads import Pod
+from holdfast.workloads import hung_instance, replacement, rollout
+from holdfast_examples.jewelry_shop.binding.sales import exports
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Broken, Unknown, mismatch
 
 POD = Pod("django-1", "u1", "10.0.0.1", "n1", True, "r1", {"component": "django"}, 0, False, "")
 OTHER = replace(POD, name="django-2", uid="u2", ip="10.0.0.2")

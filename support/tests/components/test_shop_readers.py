@@ -8,19 +8,19 @@ from typing import Any
 
 import pytest
 
-from support.cleaning import CleanUps
-from support.cluster import ApiError, Json, NotFound
-from support.cluster.execution import ExecResult
-from support.components import volumes
-from support.components.configuration import configuration, in_use
-from support.components.installation import Versions
-from support.components.quota import quota
-from support.components.refusals import TOO_MUCH, is_refused_because
-from support.components.workloads import restarts
-from support.components.workloads.workloads import Parts
-from support.systems.jewelry_shop.settings import Own
+from holdfast.base.cleaning import CleanUps
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import volumes
+from holdfast.configuration import configuration, in_use
+from holdfast.kube import ApiError, Json, NotFound
+from holdfast.kube.execution import ExecResult
+from holdfast.quota import quota
+from holdfast.scenario.installation import Versions
+from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.workloads import Parts
+from holdfast.workloads import restarts
+from holdfast_examples.jewelry_shop.binding.settings import Own
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Unknown, mismatch
 
 PROFILE = SHOP
 VERSIONS = Versions("1.0.0", {"django-0": "1.0.0"})

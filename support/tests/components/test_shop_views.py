@@ -8,16 +8,16 @@ from typing import Any
 
 import pytest
 
-from support.cluster import Json, NotFound
-from support.cluster.workloads import not_started
-from support.components.installation import Clients
-from support.components.postgres.cluster import ClusterView, Member, agrees_on_one_leader
-from support.components.postgres.settings import failover_settings
-from support.components.redis.cluster import CacheView, Server, Watcher, agrees_on_one_master
-from support.components.services import Address, Arrival, lead_to_living_parts
-from support.components.workloads.workloads import Parts, PartState, Pod, are_complete, read_pod
+from holdfast.base.waiting import mismatch
+from holdfast.kube import Json, NotFound
+from holdfast.kube.workloads import not_started
+from holdfast.scenario.installation import Clients
+from holdfast.scenario.services import Address, Arrival, lead_to_living_parts
+from holdfast.scenario.workloads import Parts, PartState, Pod, are_complete, read_pod
+from holdfast.stores.postgres.cluster import ClusterView, Member, agrees_on_one_leader
+from holdfast.stores.postgres.settings import failover_settings
+from holdfast.stores.redis.cluster import CacheView, SentinelView, Server, agrees_on_one_master
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import mismatch
 
 POD = Pod("db-0", "u0", "10.0.0.1", "n1", True, "r1", {"spilo-role": "master"}, 0, False, "")
 STATE = PartState("scheduler", "celery-beat", True, 1, 1, True, "r1", [POD], None)
@@ -238,7 +238,7 @@ def server(number: int, role: str, **others: Any) -> Server:
     return Server(pod, role, **{**given, **others})
 
 
-def watcher(number: int, **others: Any) -> Watcher:
+def watcher(number: int, **others: Any) -> SentinelView:
     pod = replace(POD, name=f"redis-sentinel-{number}")
     given: dict[str, Any] = {
         "master": "redis-0.redis-headless.shop.svc.cluster.local",
@@ -249,7 +249,7 @@ def watcher(number: int, **others: Any) -> Watcher:
         "tilted": False,
         "resolves_names": "yes",
     }
-    return Watcher(pod, **{**given, **others})
+    return SentinelView(pod, **{**given, **others})
 
 
 CACHE = CacheView(

@@ -8,15 +8,15 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support import lifecycle
-from support.components import recovery
-from support.components.fault_injection import Injector
-from support.components.workloads.workloads import PartState, Workload, read_pod
-from support.faults.base import Injection
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import Injection
+from holdfast.runner import lifecycle
+from holdfast.scenario import recovery
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.workloads import PartState, Workload, read_pod
+from holdfast.scenario.world import Things
 from support.tests.components.test_shop_views import POD
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Deadline
-from support.world import Things
 
 # As a machine tells it.
 FAILED = "Liveness probe failed: HTTP probe failed: 503"

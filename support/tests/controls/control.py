@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any
 
-from support.tests.jewelry_shop.test_shop_matchers import CASES
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES
 
 THING = "thing"
 Make = Callable[[], Any]

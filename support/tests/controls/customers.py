@@ -6,16 +6,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from support.components.incident import Incident
-from support.components.installation import Clients
-from support.components.postgres.failover import Failover
-from support.components.postgres.settings import failover_settings
-from support.components.traffic import Traffic
-from support.components.workloads.workloads import Pod
-from support.faults.base import Injection
-from support.observers.attempts import Attempt, Journal
-from support.observers.bars import takeover
-from support.systems.jewelry_shop.customers import SALES, Customers
+from holdfast.faults.base import Injection
+from holdfast.observer.attempts import Attempt, Journal
+from holdfast.observer.recovery_budget import takeover
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.installation import Clients
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.postgres.settings import failover_settings
+from holdfast_examples.jewelry_shop.binding.customers import SALES, Customers
 from support.tests.components.test_shop_views import DATABASE, POD
 from support.tests.controls.control import fake
 

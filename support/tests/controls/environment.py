@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from support.running import vocabulary
+from holdfast.runner import vocabulary
 from support.tests.controls.world import ControlWorld
 
 vocabulary.register()

@@ -7,7 +7,8 @@ are the real ones.
 
 from __future__ import annotations
 
-from support.tests.bud_stack import controls as table_bud_stack
+from holdfast_examples.bud_stack.tests import controls as table_bud_stack
+from holdfast_examples.persys_cloud.tests import controls as persys_cloud
 from support.tests.controls import (
     table_attempts,
     table_background,
@@ -30,7 +31,6 @@ from support.tests.controls import (
     table_svetu,
 )
 from support.tests.controls.control import Control, case
-from support.tests.persys_cloud import controls as persys_cloud
 
 CONTROLS: dict[str, Control] = {
     **table_baskets.CONTROLS,

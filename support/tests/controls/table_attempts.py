@@ -6,18 +6,18 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from support.clients.http import Answer
-from support.components.refusals import Attempt
-from support.systems.jewelry_shop.sales.refused_sales import try_impossible_sales
-from support.systems.jewelry_shop.sign_in.authentication import sign_in_with
-from support.systems.jewelry_shop.store import Store
-from support.systems.jewelry_shop.tenants.attaching import attach
-from support.systems.jewelry_shop.tenants.isolation import intrude
-from support.systems.jewelry_shop.tenants.suspension import try_everything
+from holdfast.clients.http import Answer
+from holdfast.scenario.refusals import Attempt
+from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_impossible_sales
+from holdfast_examples.jewelry_shop.binding.sign_in.authentication import sign_in_with
+from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.tenants.attaching import attach
+from holdfast_examples.jewelry_shop.binding.tenants.isolation import intrude
+from holdfast_examples.jewelry_shop.binding.tenants.suspension import try_everything
+from holdfast_examples.jewelry_shop.tests.test_shop_admission import SALE
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import PIECE, SHOP
 from support.tests.controls.control import THING, Control, fake
 from support.tests.controls.table_isolation import people, store
-from support.tests.jewelry_shop.test_shop_admission import SALE
-from support.tests.jewelry_shop.test_shop_matchers import PIECE, SHOP
 
 RING: Mapping[str, Any] = {"id": "r", "sku": "RING-1", "quantity": 10}
 SOLD_RING = {**RING, "quantity": 9}

@@ -9,23 +9,23 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 
-from support.clients.http import Answer
-from support.components.redis.failover import MasterFailover
-from support.components.workloads.liveness import HungProcess
-from support.components.workloads.replacement import Deletion
-from support.faults.processes import ContainerState
-from support.systems.jewelry_shop.background.gold_price import Watched
-from support.systems.jewelry_shop.background.queued_work import MomentBefore
-from support.systems.jewelry_shop.background.valuations import LostWorker, Valuation
-from support.systems.jewelry_shop.customers import JOBS, SALES
-from support.systems.jewelry_shop.sales.receipts import Round
-from support.systems.jewelry_shop.store import Piece, Store
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clients.http import Answer
+from holdfast.faults.processes import ContainerState
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast.workloads.liveness import HungProcess
+from holdfast.workloads.replacement import Deletion
+from holdfast_examples.jewelry_shop.binding.background.gold_price import Watched
+from holdfast_examples.jewelry_shop.binding.background.queued_work import MomentBefore
+from holdfast_examples.jewelry_shop.binding.background.valuations import LostWorker, Valuation
+from holdfast_examples.jewelry_shop.binding.customers import JOBS, SALES
+from holdfast_examples.jewelry_shop.binding.sales.receipts import Round
+from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.tests.test_shop_background import LOST, RUNNING, SLIPS, START, slips
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import SHOP, STORE
 from support.tests.components.test_shop_views import CACHE, POD
 from support.tests.controls.control import THING, Control, Later, fake, thing
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, customers, happened
-from support.tests.jewelry_shop.test_shop_background import LOST, RUNNING, SLIPS, START, slips
-from support.tests.jewelry_shop.test_shop_matchers import SHOP, STORE
-from support.waiting import SYSTEM_CLOCK
 
 # ---------------------------------------------------------------- valuations
 

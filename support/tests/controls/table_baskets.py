@@ -6,22 +6,16 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from support.components.redis.durability import ServerLoss
-from support.components.redis.failover import MasterFailover
-from support.components.redis.writer import CopiesRead
-from support.faults.base import Injection
-from support.observers.attempts import Attempt
-from support.tests.components.test_shop_cache_promises import (
-    GOOD,
-    LOSSES,
-    REFUSALS,
-    STORED,
-    write,
-)
+from holdfast.faults.base import Injection
+from holdfast.observer.attempts import Attempt
+from holdfast.stores.redis.durability import ServerLoss
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast.stores.redis.writer import CopiesRead
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER
+from support.tests.components.test_shop_cache_promises import GOOD, LOSSES, REFUSALS, STORED, write
 from support.tests.components.test_shop_views import CACHE
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import NO_WORLD, happened
-from support.tests.jewelry_shop.test_shop_matchers import LEDGER
 
 _FROZEN: Any = SimpleNamespace(seconds=20.0)
 _INJECTION = Injection(_FROZEN, "", "", "", "before", "after", "ended")

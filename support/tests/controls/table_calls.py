@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from support.components.calls.pauses import Tries
-from support.components.web.request_logs import CustomerRequests
+from holdfast.calls.backoff import Tries
+from holdfast.web.request_logs import CustomerRequests
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK as ANSWER
 from support.tests.components.test_calls import CALL, LOOK, PAGE, trace
 from support.tests.controls.control import Control, Later, fake, looked_at
-from support.tests.jewelry_shop.test_shop_matchers import OK as ANSWER
 
 _ASKED = CustomerRequests([ANSWER])
 
@@ -21,11 +21,11 @@ def _called(times: int, later: int = 0, deadline: str = "-") -> Any:
 
 
 CONTROLS: dict[str, Control] = {
-    "number of calls": looked_at("counted.proxy_of", _called(2), _called(3), _ASKED),
-    "number of calls a little later": looked_at("counted.proxy_of", _called(1), _called(1, later=1), _ASKED),
-    "service that is left alone": looked_at("counted.proxy_of", _called(0), _called(1), _ASKED),
-    "calls for the first requests": looked_at("counted.proxy_of", _called(1), _called(0), _ASKED),
-    "time for a call": looked_at("counted.proxy_of", _called(1, 0, "498m"), _called(1, 0, "30S"), _ASKED),
+    "number of calls": looked_at("call_counts.proxy_of", _called(2), _called(3), _ASKED),
+    "number of calls a little later": looked_at("call_counts.proxy_of", _called(1), _called(1, later=1), _ASKED),
+    "service that is left alone": looked_at("call_counts.proxy_of", _called(0), _called(1), _ASKED),
+    "calls for the first requests": looked_at("call_counts.proxy_of", _called(1), _called(0), _ASKED),
+    "time for a call": looked_at("call_counts.proxy_of", _called(1, 0, "498m"), _called(1, 0, "30S"), _ASKED),
     "tries of a failing service": looked_at(
         "calls/pauses.look", Tries([30.5, 30.1], 50), Tries([], 900), **{"incident.left": 0.05}
     ),

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from decimal import Decimal
 
-from support.components.installation import Versions
-from support.components.quota.capacity import Line, ResourceNeed
+from holdfast.quota.capacity import Line, ResourceNeed
+from holdfast.scenario.installation import Versions
 from support.tests.components.test_configuration import KEPT, SECRETS, USED, changed, kept
 from support.tests.components.test_shop_budget import newcomer, without_sizes
 from support.tests.controls.control import Control, thing

@@ -6,20 +6,20 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
-from support.clients.http import Answer
-from support.components.incident import Judged
-from support.components.postgres.ledger import ReadBack
-from support.components.web.certificates import Certificates, Shown
-from support.components.web.entrances import Visits
-from support.components.workloads.replacement import Taken
-from support.observers.verdicts import Verdict
-from support.profiles.model import Web
-from support.systems.jewelry_shop.customers import LOOKS, SALES
+from holdfast.clients.http import Answer
+from holdfast.observer.verdicts import Verdict
+from holdfast.profiles.model import Web
+from holdfast.scenario.incident import Judged
+from holdfast.stores.postgres.ledger import ReadBack
+from holdfast.web.certificates import Certificates, Shown
+from holdfast.web.ingress_nodes import Visits
+from holdfast.workloads.replacement import Taken
+from holdfast_examples.jewelry_shop.binding.customers import LOOKS, SALES
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER, LOST, SERVED
 from support.tests.components.test_endurance import memory
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import FAULT, attempts, customers, failover
 from support.tests.fakes.certificates import issue
-from support.tests.jewelry_shop.test_shop_matchers import LEDGER, LOST, SERVED
 
 # ---------------------------------------------------------------- interruptions
 
@@ -79,7 +79,7 @@ CONTROLS: dict[str, Control] = {
     "speed of every entrance": thing(visited(), visited(seconds=2.5)),
     "interruption of a website": interrupted(),
     "longest time without a page": thing(SERVED, replace(SERVED, gap=1.2)),
-    "confirmed things": Control("written.read", lambda: LEDGER, lambda: LOST),
+    "confirmed things": Control("read_back.read", lambda: LEDGER, lambda: LOST),
     "interruption": interrupted(),
     "interruption of the cache": interrupted(),
     "interruption of the database": interrupted(),

@@ -7,25 +7,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from support.components.autoscaler.autoscaler import GrowthRules
-from support.components.autoscaler.load_peak import LoadPeakStory
-from support.components.autoscaler.samples import Sample
-from support.components.autoscaler.sizes import SizeByHand
-from support.faults.base import Injection
-from support.systems.jewelry_shop.customers import LOOKS
-from support.systems.jewelry_shop.settings import Own
-from support.tests.components.test_capacity import (
-    FRESH,
-    GROWN,
-    HPA,
-    PLAN,
-    POD,
-    SAMPLE,
-    SETTINGS,
-    STORY,
-    VIEW,
-    attempt,
-)
+from holdfast.autoscaler.autoscaler import GrowthRules
+from holdfast.autoscaler.load_peak import LoadPeakStory
+from holdfast.autoscaler.samples import Sample
+from holdfast.autoscaler.sizes import SizeByHand
+from holdfast.faults.base import Injection
+from holdfast_examples.jewelry_shop.binding.customers import LOOKS
+from holdfast_examples.jewelry_shop.binding.settings import Own
+from support.tests.components.test_capacity import FRESH, GROWN, HPA, PLAN, POD, SAMPLE, SETTINGS, STORY, VIEW, attempt
 from support.tests.controls.control import Control, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 

@@ -6,8 +6,8 @@ import base64
 import json
 from dataclasses import replace
 
-from support.components.web.logs import ContainerLog
-from support.systems.jewelry_shop.counters import served
+from holdfast.web.logs import ContainerLog
+from holdfast_examples.jewelry_shop.binding.counters import served
 from support.tests.components.test_shop_monitoring import (
     ASKED,
     AWAY,

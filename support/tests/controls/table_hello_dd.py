@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from support.components.refusals import Asked
-from support.components.served import Waits
-from support.components.web.logs import ContainerLog, LoggedDay, LoggedRequest
-from support.components.web.request_logs import RequestLogs
-from support.systems.hello_dd.busy_day import FORMAT
-from support.systems.hello_dd.reports import Report
-from support.tests.controls.control import Control, fake, looked_at, thing
-from support.tests.hello_dd.test_store_promises import (
+from holdfast.checks.served import Waits
+from holdfast.scenario.refusals import Asked
+from holdfast.web.logs import ContainerLog, LoggedDay, LoggedRequest
+from holdfast.web.request_logs import RequestLogs
+from holdfast_examples.hello_dd.binding.busy_day import FORMAT
+from holdfast_examples.hello_dd.binding.reports import Report
+from holdfast_examples.hello_dd.tests.test_store_promises import (
     ALL_WELL,
     FAILED,
     LINE,
@@ -24,6 +23,7 @@ from support.tests.hello_dd.test_store_promises import (
     report,
     shown,
 )
+from support.tests.controls.control import Control, fake, looked_at, thing
 
 _TOO_MUCH = refusal(400, "insufficient_stock", requested=11, available=10)
 _REPORT = Report("A report", [answer(202, jobId="j1")], 0.0)
@@ -61,13 +61,13 @@ CONTROLS: dict[str, Control] = {
     "numbers that come back": thing(_KEPT, _RENEWED),
     "numbers that are new": thing(_RENEWED, _KEPT),
     "logs without the old number": looked_at(
-        "request_numbers._read",
+        "request_ids._read",
         {"a": "r1"},
         {"a": "r1 of-nobody-1"},
         _RENEWED,
-        **{"request_numbers.demand_logged": None},
+        **{"request_ids.demand_logged": None},
     ),
-    "request in a log": looked_at("request_numbers.read_request_logs", _knows("r1"), _knows(), _KEPT),
+    "request in a log": looked_at("request_ids.read_request_logs", _knows("r1"), _knows(), _KEPT),
     "customers in the logs": looked_at("logs.read_logs", _log("sold"), _log("sold to customer-1"), _DAY),
     "service that cannot work": looked_at("hung_instance._serving", [], ["it receives requests"]),
     "longer waits": looked_at("served.waits", Waits(0.01, 0.51), Waits(0.01, 0.02)),

@@ -7,13 +7,13 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from support.clients.http import Answer
-from support.components.web.tenants import SideBySide
-from support.systems.jewelry_shop.store import Store
+from holdfast.clients.http import Answer
+from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.tenants.answers import SideBySide
+from holdfast_examples.jewelry_shop.tests.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, heard
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, PIECE, SHOP, SOLD
 from support.tests.components.test_shop_views import POD
 from support.tests.controls.control import Control, looked_at, thing
-from support.tests.jewelry_shop.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, heard
-from support.tests.jewelry_shop.test_shop_matchers import CASES, PIECE, SHOP, SOLD
 
 
 def people(served: Callable[[str], bool]) -> Any:

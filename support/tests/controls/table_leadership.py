@@ -7,14 +7,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from support.components.incident import Judged
-from support.components.postgres.cluster import ClusterView
-from support.components.postgres.failover import Failover
-from support.components.postgres.rejoin import Divergence
-from support.components.redis.failover import MasterFailover
-from support.faults.base import Injection
-from support.observers.verdicts import Verdict
-from support.systems.jewelry_shop.customers import SALES
+from holdfast.faults.base import Injection
+from holdfast.observer.verdicts import Verdict
+from holdfast.scenario.incident import Judged
+from holdfast.stores.postgres.cluster import ClusterView
+from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.postgres.rejoin import Divergence
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.components.test_database_recovery import RETURN
 from support.tests.components.test_shop_cache_promises import RESTARTED, SAMPLES, sample
 from support.tests.components.test_shop_views import CACHE, DATABASE, replication, server, watched, watcher, with_member

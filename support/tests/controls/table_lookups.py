@@ -7,45 +7,37 @@ from datetime import timedelta
 from functools import partial
 from typing import Any
 
-from support.components.autoscaler.autoscaler import GrowthRules
-from support.components.leaders import Leader
-from support.components.network_policies import ConnectionAttempts
-from support.components.postgres.backup import LatestBackup
-from support.components.postgres.cluster import ClusterView, Postgres
-from support.components.readiness import InternalAddresses
-from support.components.redis.cluster import CacheView, Redis, agrees_on_one_master
-from support.components.redis.memory import Memory
-from support.components.web.request_logs import CustomerRequests
+from holdfast.autoscaler.autoscaler import GrowthRules
+from holdfast.checks.network_policies import ConnectionAttempts
+from holdfast.stores.leaders import Leader
+from holdfast.stores.postgres.backup import LatestBackup
+from holdfast.stores.postgres.cluster import ClusterView, Postgres
+from holdfast.stores.redis.cluster import CacheView, Redis, agrees_on_one_master
+from holdfast.stores.redis.memory import Memory
+from holdfast.web.request_logs import CustomerRequests
+from holdfast.workloads.readiness import InternalAddresses
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK as ANSWER
 from support.tests.components.test_capacity import STRICTER, VIEW, aiming_also_at
 from support.tests.components.test_configuration import KEPT, LONG, kept
 from support.tests.components.test_shop_budget import budget_of, seen_quota
 from support.tests.components.test_shop_fences import OK, SILENT, WATCHER, attempt
 from support.tests.components.test_shop_monitoring import pages
-from support.tests.components.test_shop_views import (
-    ADDRESS,
-    CACHE,
-    DATABASE,
-    replication,
-    server,
-    watched,
-    with_member,
-)
+from support.tests.components.test_shop_views import ADDRESS, CACHE, DATABASE, replication, server, watched, with_member
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
-from support.tests.jewelry_shop.test_shop_matchers import OK as ANSWER
 
 _SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, sentinel=True), "sentinel": fake(least=3)}
 
 
 def _database(view: ClusterView) -> Leader:
     store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
-    asked = {name: partial(getattr(Postgres, name), store) for name in ("leadership", "unrest", "risks")}
+    asked = {name: partial(getattr(Postgres, name), store) for name in ("leadership", "unsettled", "risks")}
     return Leader(fake(labelled=Postgres.labelled, **asked))
 
 
 def _cache(view: CacheView) -> Leader:
     store: Any = fake(view=lambda: view, whole=lambda: agrees_on_one_master(2, 3), **_SERVERS)
-    asked = {name: partial(getattr(Redis, name), store) for name in ("leadership", "unrest")}
+    asked = {name: partial(getattr(Redis, name), store) for name in ("leadership", "unsettled")}
     return Leader(fake(labelled=Redis.labelled, **asked))
 
 

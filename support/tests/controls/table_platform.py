@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from support.components.installation import Versions
-from support.components.network_policies import ConnectionAttempts
-from support.components.readiness import InternalAddresses, Readiness
-from support.components.volumes import Claims, DataFolder
-from support.components.web.request_logs import CustomerRequests
-from support.components.workloads.restarts import End
+from holdfast.checks.network_policies import ConnectionAttempts
+from holdfast.checks.volumes import Claims, DataFolder
+from holdfast.scenario.installation import Versions
+from holdfast.web.request_logs import CustomerRequests
+from holdfast.workloads.readiness import InternalAddresses, Readiness
+from holdfast.workloads.restarts import End
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, OK
 from support.tests.components.test_quiet import KILLED, LIFE, lives
 from support.tests.components.test_shop_budget import CLAIM, USER
 from support.tests.components.test_shop_fences import OK as CONNECTED
 from support.tests.components.test_shop_fences import OUTSIDER, SILENT, attempt
 from support.tests.components.test_shop_views import ADDRESS, STATE
 from support.tests.controls.control import Control, Later, looked_at, thing
-from support.tests.jewelry_shop.test_shop_matchers import CASES, OK
 
 _ELSEWHERE = replace(USER, folders=[DataFolder("/tmp/pg", "/")])
 _HALTED = replace(STATE, pods=[], desired=0)

@@ -6,20 +6,21 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from support import waiting
-from support.clients.http import Answer
-from support.components.cold_start import ColdStart
-from support.components.fault_injection import Injector
-from support.components.nodes import LostNode, Node
-from support.components.postgres.failover import SecondFailure
-from support.components.recovery import Restarts, Strength
-from support.components.redis.durability import Value
-from support.components.traffic import DIRECT, THROUGH
-from support.components.workloads.replacement import Deletion
-from support.observers.attempts import Attempt
-from support.observers.downtime import Moment
-from support.systems.jewelry_shop.customers import ALIVE, READY, SALES
-from support.systems.jewelry_shop.sign_in.kept_session import Keepsakes
+from holdfast.base import waiting
+from holdfast.checks.cold_start import ColdStart
+from holdfast.checks.nodes import LostNode, Node
+from holdfast.clients.http import Answer
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.downtime import Moment
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.recovery import Restarts, SystemHealth
+from holdfast.scenario.traffic import DIRECT, THROUGH
+from holdfast.stores.postgres.failover import SecondFailure
+from holdfast.stores.redis.durability import Value
+from holdfast.workloads.replacement import Deletion
+from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, SALES
+from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import Keepsakes
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, SHOP
 from support.tests.components.test_database_recovery import NOT_READY
 from support.tests.components.test_shop_views import DATABASE, POD, STATE
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
@@ -35,7 +36,6 @@ from support.tests.controls.customers import (
     happened,
 )
 from support.tests.fakes.shop_profile import SHOP as PROFILE
-from support.tests.jewelry_shop.test_shop_matchers import OK, SHOP
 
 RESTARTED = replace(POD, restarts=2)
 
@@ -55,7 +55,7 @@ ON_THE_LOST_ONE = replace(STATE, pods=[replace(POD, node="n9")])
 
 # ---------------------------------------------------------------- full strength
 
-WHOLE, HALF = Strength([]), Strength(["redis-0 has 0 online followers instead of 2"])
+WHOLE, HALF = SystemHealth([]), SystemHealth(["redis-0 has 0 online followers instead of 2"])
 AS_BEFORE: dict[str, Any] = {"fault_injection.arrangement": {}}
 PAUSED = {"deployments django": {"spec.paused": True}}
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from support.clients.http import Answer
-from support.components.comparison import Compared
-from support.components.refusals import Attempt, Reason, Tried
-from support.systems.jewelry_shop.reasons import REASONS
-from support.systems.jewelry_shop.sales.goods import Adding
-from support.systems.jewelry_shop.sales.opening import Opening
-from support.systems.jewelry_shop.sales.selling import Selling
-from support.systems.jewelry_shop.sign_in.people import SignIn
+from holdfast.clients.http import Answer
+from holdfast.scenario.comparison import Compared
+from holdfast.scenario.refusals import Attempt, Reason, Tried
+from holdfast_examples.jewelry_shop.binding.reasons import REASONS
+from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
+from holdfast_examples.jewelry_shop.binding.sales.opening import Opening
+from holdfast_examples.jewelry_shop.binding.sales.selling import Selling
+from holdfast_examples.jewelry_shop.binding.sign_in.people import SignIn
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, PIECE, SHOP, SOLD, STORE
 from support.tests.controls.control import Control, Later, thing
-from support.tests.jewelry_shop.test_shop_matchers import OK, PIECE, SHOP, SOLD, STORE
 
 
 def tried(status: int, **told: object) -> Attempt:

@@ -6,17 +6,17 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from support.clients.http import Answer
-from support.components.workloads.hung_instance import Hanging
-from support.components.workloads.replacement import Maintenance
-from support.components.workloads.rollout import Release, Rollout
-from support.components.workloads.workloads import Pod
-from support.systems.jewelry_shop.customers import LOOKS
-from support.systems.jewelry_shop.sales.exports import LongRequests
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clients.http import Answer
+from holdfast.scenario.workloads import Pod
+from holdfast.workloads.hung_instance import Hanging
+from holdfast.workloads.replacement import Maintenance
+from holdfast.workloads.rollout import Release, Rollout
+from holdfast_examples.jewelry_shop.binding.customers import LOOKS
+from holdfast_examples.jewelry_shop.binding.sales.exports import LongRequests
 from support.tests.components.test_shop_operations import ASKED, LONG, OTHER, PARTS, POD, system_of
 from support.tests.controls.control import THING, Control, fake, thing
 from support.tests.controls.customers import INJECTION, attempts, customers
-from support.waiting import SYSTEM_CLOCK
 
 # ---------------------------------------------------------------- releases
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from support.components.redis.failover import MasterFailover
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast_examples.jewelry_shop.tests.test_shop_admission import BOTH, NO, everywhere
 from support.tests.components.test_shop_cache_promises import BEFORE as SIGNED_IN
 from support.tests.components.test_shop_cache_promises import VISITS
 from support.tests.components.test_shop_views import CACHE, POD
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import NO_WORLD, attempts, customers, happened
-from support.tests.jewelry_shop.test_shop_admission import BOTH, NO, everywhere
 
 STRANGER = replace(BOTH[1], answer=NO, recognised=False)
 PAGE = "page-0"

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from support.systems.svetu.breaker import Trials
-from support.systems.svetu.market import BREAKER
-from support.systems.svetu.readiness import Readiness
-from support.systems.svetu.searches import Offers
-from support.tests.controls.control import Control, fake, looked_at, thing
-from support.tests.svetu.test_market_promises import (
+from holdfast_examples.svetu.binding.breaker import Trials
+from holdfast_examples.svetu.binding.market import BREAKER
+from holdfast_examples.svetu.binding.readiness import Readiness
+from holdfast_examples.svetu.binding.searches import Offers
+from holdfast_examples.svetu.tests.test_market_promises import (
     APART,
     BACK,
     BY_MONOLITH,
@@ -22,6 +21,7 @@ from support.tests.svetu.test_market_promises import (
     step,
     steps,
 )
+from support.tests.controls.control import Control, fake, looked_at, thing
 
 _MARKET = {"svetu/instep.market_of": fake(stored=lambda *_: [], made={5: None})}
 _HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={5: None})
@@ -36,7 +36,7 @@ def _logged(times: int) -> object:
 
 
 CONTROLS: dict[str, Control] = {
-    "side that serves": thing(RIGHT, BY_MONOLITH, **{"request_numbers.demand_logged": None}),
+    "side that serves": thing(RIGHT, BY_MONOLITH, **{"request_ids.demand_logged": None}),
     "listing that was meant": thing(RIGHT, OTHERS),
     "log of each request": looked_at("svetu/told.read", logged(), logged(reason="rollout_percent")),
     "sign-in on its way": looked_at(

@@ -11,29 +11,30 @@ from unittest.mock import MagicMock, patch
 
 from hamcrest.core.matcher import Matcher
 
-from support import waiting
-from support.cluster import ApiError
-from support.components.cold_start import ColdStart
-from support.components.incident import Incident
-from support.components.redis.cluster import agrees_on_one_master
-from support.components.traffic import Traffic
-from support.limits import Limits
-from support.observers.verdicts import NEEDED
-from support.paths import project_dir
-from support.systems.jewelry_shop.settings import Own
-from support.systems.jewelry_shop.shop import JewelryShop
-from support.tests.bud_stack.fake_platform import FakePlatform
+from holdfast.base import waiting
+from holdfast.base.limits import Limits
+from holdfast.base.paths import project_dir
+from holdfast.base.waiting import Deadline
+from holdfast.checks.cold_start import ColdStart
+from holdfast.kube import ApiError
+from holdfast.observer.verdicts import NEEDED
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import Traffic
+from holdfast.stores.redis.cluster import agrees_on_one_master
+from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
+from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Deadline
 
+_FOLDERS = "autoscaler calls checks configuration quota scenario stores web workloads"
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
 # Of several with one name the first is meant that has what is asked for: that of a component before that of a system.
 _MODULES = [
-    (name, ".".join(file.relative_to(project_dir()).with_suffix("").parts))
-    for folder in ("components", "systems")
-    for file in sorted((project_dir() / "support" / folder).rglob("*.py"))
+    (name, ".".join(file.relative_to(project_dir() / "support").with_suffix("").parts))
+    for folder in (*(f"holdfast/{name}" for name in _FOLDERS.split()), "holdfast_examples/*/binding")
+    for file in sorted((project_dir() / "support").glob(f"{folder}/**/*.py"))
     for name in (file.stem, f"{file.parent.name}/{file.stem}")
 ]
 _SHORT_S = 0.05  # for every wait: a fake does not change by itself
@@ -63,7 +64,7 @@ class ControlThings:
 
 
 class ControlWorld:
-    """Stands in for support.world.World."""
+    """Stands in for holdfast.scenario.world.World."""
 
     def __init__(self) -> None:
         self.things = ControlThings()

@@ -8,11 +8,11 @@ from typing import Any
 import pytest
 from behave.parser import parse_feature
 
-from support.discovery import check as checking
-from support.discovery.check import Checked, check
-from support.errors import ExitCode, Refusal
-from support.platforms.existing import ExistingPlatform
-from support.profiles import Profile
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.discovery import check as checking
+from holdfast.discovery.check import Checked, check
+from holdfast.profiles import Profile
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.fakes.api_fake import FakeApi
@@ -60,7 +60,7 @@ def databases() -> FakeApi:
 def checked(api: FakeApi, **database: Any) -> Checked:
     body: Mapping[str, Any] = {"orders": DATABASE | database}
     profile = Profile.model_validate({"promises": ["postgres"], "cluster": {"namespace": NS}, "postgres": body})
-    found = check(api.cluster(), ExistingPlatform([], ""), "orders.yaml", profile)
+    found = check(api.cluster(), ExistingProvider([], ""), "orders.yaml", profile)
     assert api.mutating == []
     return found
 
@@ -103,7 +103,7 @@ def test_a_cache_of_which_no_scenario_stops_anything_is_not_said_to_be_hit() -> 
     made.run(api, "StatefulSet", "sessions", {}, 1)
     stores = {"postgres": {"orders": DATABASE}, "redis": {"sessions": {"statefulset": "sessions"}}}
     profile = Profile.model_validate({"promises": ["postgres", "redis"], "cluster": {"namespace": NS}, **stores})
-    found = check(api.cluster(), ExistingPlatform([], ""), "orders.yaml", profile)
+    found = check(api.cluster(), ExistingProvider([], ""), "orders.yaml", profile)
     assert (found.present, found.hit) == (["orders", "sessions"], ["orders: instances of orders-db"])
 
 

@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 import yaml
 
-from support import cli
-from support.cluster import Forbidden
-from support.discovery.discover import Discovery, discover, save
-from support.discovery.namespace import at_once
-from support.errors import ExitCode, Refusal
-from support.platforms import choice
-from support.profiles import Profile, load_profile
+from holdfast import cli
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import choice
+from holdfast.discovery.discover import Discovery, discover, save
+from holdfast.discovery.namespace import at_once
+from holdfast.kube import Forbidden
+from holdfast.profiles import Profile, load_profile
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.fakes.api_fake import FakeApi

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from support.catalogue import promises
-from support.discovery.discover import discover
+from holdfast.base.catalogue import promises
+from holdfast.discovery.discover import discover
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS, QUICK
 from support.tests.fakes.api_fake import FakeApi

@@ -9,8 +9,8 @@ from typing import Any
 import allure
 import pytest
 
-from support.evidence import attach
-from support.evidence.redaction import MASK
+from holdfast.report import attach
+from holdfast.report.redaction import MASK
 
 
 @pytest.fixture

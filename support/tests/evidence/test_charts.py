@@ -10,7 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from support.evidence.charts import (
+from holdfast.report.charts import (
     _INKS,
     _PROBES,
     FAIL,
@@ -143,5 +143,5 @@ def test_a_chart_of_little_can_be_drawn(chart: FailoverChart) -> None:
 
 
 def test_who_does_not_draw_does_not_load_the_drawing_library() -> None:
-    code = "import sys, support.evidence.charts, support.evidence.formatter; print('matplotlib' in sys.modules)"
+    code = "import sys, holdfast.report.charts, holdfast.report.formatter; print('matplotlib' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True).stdout.strip() == "False"

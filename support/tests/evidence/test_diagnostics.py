@@ -5,9 +5,9 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from support.cluster.errors import ApiError, Forbidden, NotFound
-from support.evidence.attach import Attachment
-from support.evidence.diagnostics import collect
+from holdfast.kube.errors import ApiError, Forbidden, NotFound
+from holdfast.report.attach import Attachment
+from holdfast.report.diagnostics import collect
 
 NOW = datetime.now(UTC)
 

@@ -8,11 +8,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from pathlib import Path
 
-from support.cluster import Cluster, Forbidden
-from support.components.quota.during_run import use_measured
-from support.components.traffic import Traffic, _answers
-from support.evidence.figures import Answers, Used, read_answers, read_use
-from support.profiles import Profile
+from holdfast.kube import Cluster, Forbidden
+from holdfast.profiles import Profile
+from holdfast.quota.during_run import use_measured
+from holdfast.report.metrics import Answers, Used, read_answers, read_use
+from holdfast.scenario.traffic import Traffic, _answers
 from support.tests.controls.customers import FAULT, RATE, attempts, ended
 from support.tests.fakes.faults_fakes import FakeCluster
 from support.tests.fakes.shop_profile import SHOP

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from support.catalogue import Promise
-from support.evidence.figures import Answers, Use, Used
-from support.evidence.first_page import render
-from support.evidence.outages import Failure, Outage, read_failures
-from support.evidence.verdict import Result, Verdict, judge
+from holdfast.base.catalogue import Promise
+from holdfast.report.first_page import render
+from holdfast.report.metrics import Answers, Use, Used
+from holdfast.report.outages import Failure, Outage, read_failures
+from holdfast.report.verdict import Result, Verdict, judge
 
 PROMISES = {
     "JS-1": Promise("JS-1", "Sales go on within 30 seconds.", "Database", "disruptive", system="shop"),

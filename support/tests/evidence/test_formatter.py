@@ -13,13 +13,13 @@ from xml.etree import ElementTree
 
 import pytest
 
-from support.catalogue import promises
-from support.evidence import outcome
+from holdfast.base.catalogue import promises
+from holdfast.report import outcome
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 SECRET = "hunter" + "22"
-FORMATTER = "support.evidence.formatter:HoldfastFormatter"
-RUNNER = "support.running.runner:HoldfastRunner"
+FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
+RUNNER = "holdfast.runner.runner:HoldfastRunner"
 
 
 @dataclass(frozen=True)

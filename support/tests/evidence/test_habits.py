@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 from behave.parser import parse_feature
 
-from support.errors import ExitCode, Refusal
-from support.evidence import places
-from support.evidence.labels import labels_of, links_of
-from support.paths import project_dir
-from support.running import conclusion
-from support.running.runner import HoldfastRunner, refuse_foreign_start
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import project_dir
+from holdfast.report import folders
+from holdfast.report.labels import labels_of, links_of
+from holdfast.runner import conclusion
+from holdfast.runner.runner import HoldfastRunner, refuse_foreign_start
 from support.tests.evidence.test_formatter import FORMATTER, MIXTURE, RUNNER, Run
 
 CONFIGURATION = f"""
@@ -117,7 +117,7 @@ def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Pa
 
 
 def test_a_report_of_plain_behave_leaves_no_file_that_git_sees(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(places, "project_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "project_dir", lambda: tmp_path)
     told = {"name": "a", "status": "passed", "labels": [{"name": "epic", "value": "postgres"}]}
     (tmp_path / "reports/results").mkdir(parents=True)
     (tmp_path / "reports/results/1-result.json").write_text(json.dumps(told))

@@ -11,7 +11,7 @@ from urllib.parse import quote, quote_plus
 
 import pytest
 
-from support.evidence.redaction import MASK, Redactor
+from holdfast.report.redaction import MASK, Redactor
 
 SECRET = "s3cr&t/val\"ue+'x é"
 JWT = "eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJrdWJlcm5ldGVzIn0.c2lnbmF0dXJl-_x"

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from support.catalogue import promises
-from support.errors import ExitCode, Refusal
-from support.evidence import first_page, places, report
-from support.evidence.figures import read_answers, read_use
-from support.evidence.outages import read_failures
-from support.evidence.picture import new_page
-from support.evidence.verdict import judge, read_results
-from support.platforms import toolchain
+from holdfast.base.catalogue import promises
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import toolchain
+from holdfast.report import first_page, folders, report
+from holdfast.report.metrics import read_answers, read_use
+from holdfast.report.outages import read_failures
+from holdfast.report.screenshot import new_page
+from holdfast.report.verdict import judge, read_results
 from support.tests.evidence.test_formatter import SECRET, Run, behave
 
 FAILED = "Sales go on after the leader was cut off"
@@ -175,12 +175,12 @@ def test_the_newest_results_are_rendered(tmp_path: Path, monkeypatch: pytest.Mon
 
 
 def test_results_go_where_the_run_says(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.delenv(places.RUN_DIR_VARIABLE, raising=False)
-    assert places.results_dir() == places.reports_dir() / "results"
-    monkeypatch.setenv(places.RUN_DIR_VARIABLE, str(tmp_path))
-    assert places.results_dir() == tmp_path / "results"
-    monkeypatch.setattr(places, "reports_dir", lambda: tmp_path)
-    made = places.new_run_dir("abc")
+    monkeypatch.delenv(folders.RUN_DIR_VARIABLE, raising=False)
+    assert folders.results_dir() == folders.reports_dir() / "results"
+    monkeypatch.setenv(folders.RUN_DIR_VARIABLE, str(tmp_path))
+    assert folders.results_dir() == tmp_path / "results"
+    monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
+    made = folders.new_run_dir("abc")
     assert made.is_dir()
     assert made.parent == tmp_path / "runs"
     assert made.name.endswith("Z-abc")
@@ -247,7 +247,7 @@ def test_environment_values_are_merged_and_redacted(tmp_path: Path) -> None:
 
 
 def test_the_lock_file_pins_the_renderer_and_names_no_registry() -> None:
-    lock = json.loads((places.reports_dir() / "package-lock.json").read_text())
+    lock = json.loads((folders.reports_dir() / "package-lock.json").read_text())
     assert lock["packages"]["node_modules/allure"]["version"].startswith("3.18.")
     assert all("resolved" not in package for package in lock["packages"].values())
     assert all("integrity" in package for name, package in lock["packages"].items() if name)

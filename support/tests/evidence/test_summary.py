@@ -12,13 +12,13 @@ from typing import ClassVar
 
 import pytest
 
-from support import cli
-from support.errors import ExitCode, Refusal
-from support.evidence import places
-from support.evidence.outages import Failure
-from support.evidence.summary import post, summary
-from support.platforms import choice
-from support.running import run
+from holdfast import cli
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import choice
+from holdfast.report import folders
+from holdfast.report.outages import Failure
+from holdfast.report.summary import post, summary
+from holdfast.runner import run
 from support.tests.evidence.test_first_page import KEPT, LOST, WAITED, verdict
 
 
@@ -83,7 +83,7 @@ def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.M
         raise Refusal("No cluster answers.", "Start one.", ExitCode.NO_PLATFORM)
 
     monkeypatch.setattr(choice, "settle", refuse)
-    monkeypatch.setattr(places, "reports_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
     with pytest.raises(Refusal):
         run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)
     assert Chat.told == ["The tests could not begin: No cluster answers. Start one."]

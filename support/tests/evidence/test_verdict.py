@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
-from support.catalogue import document, promises
-from support.evidence import catalogue_page
-from support.evidence.catalogue_page import Breakage, Entry
-from support.evidence.proofs import Proof, keep_proof, read_proofs
-from support.evidence.verdict import Judged, Result, Verdict, judge, read_results
-from support.paths import project_dir
-from support.running import conclusion
+from holdfast.base.catalogue import document, promises
+from holdfast.base.paths import project_dir
+from holdfast.report import catalogue_page
+from holdfast.report.catalogue_page import Breakage, Entry
+from holdfast.report.proofs import Proof, keep_proof, read_proofs
+from holdfast.report.verdict import Judged, Result, Verdict, judge, read_results
+from holdfast.runner import conclusion
 
 
 def result(status: str, *ids: str, message: str = "") -> Result:

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from support.cluster.client import Cluster
-from support.cluster.errors import ApiError, error_for
-from support.cluster.kinds import kind_of
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, error_for
+from holdfast.kube.kinds import kind_of
 
 Json = dict[str, Any]
 

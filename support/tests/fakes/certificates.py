@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import NameOID
 
-from support.observers.agent.tls import serving
+from holdfast.observer.agent.tls import serving
 
 
 @dataclass(frozen=True)

@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any, cast
 
-from support.cluster.client import Cluster
-from support.cluster.errors import ApiError, Conflict, NotFound
-from support.cluster.execution import ExecResult
-from support.cluster.rights import Right
-from support.faults.base import LeavesNothing
-from support.profiles.model import Workload
+from holdfast.faults.base import LeavesNothing
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, Conflict, NotFound
+from holdfast.kube.execution import ExecResult
+from holdfast.kube.rbac import Permission
+from holdfast.profiles.model import Workload
 from support.tests.fakes.api_fake import selected
 
 Json = dict[str, Any]
@@ -29,7 +29,7 @@ class Sweep(LeavesNothing):
     target: str = "every instance"
     seconds: float = 0.0
 
-    def rights(self) -> Sequence[Right]:
+    def rights(self) -> Sequence[Permission]:
         return []
 
     def precheck(self, cluster: Cluster) -> str:

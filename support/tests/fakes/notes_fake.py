@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from support.clients.http import Call
-from support.observers.observer import HttpAnswer
+from holdfast.clients.http import Call
+from holdfast.observer.observer import HttpAnswer
 
 PAGE = "<h1>Notes</h1>"
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from hamcrest import equal_to
 
-from support.waiting import eventually
+from holdfast.base.waiting import eventually
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root makes PID namespaces everywhere")
 _PLAIN = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"]

@@ -15,15 +15,15 @@ from typing import Any
 import httpx
 from hamcrest import equal_to
 
-from support.cluster.execution import ExecResult
-from support.paths import project_dir
-from support.profiles.model import FaultProxy
+from holdfast.base.paths import project_dir
+from holdfast.base.waiting import eventually
+from holdfast.kube.execution import ExecResult
+from holdfast.profiles.model import FaultProxy
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
-from support.waiting import eventually
 
 STOCK, PRICE = "stock service", "price service"
 CUT, NOTHING = 0, -1  # in the place of a status: the line was cut, or nothing came in time
-_FILES = project_dir() / "support" / "reference" / "common" / "images" / "fault-proxy"
+_FILES = project_dir() / "support" / "holdfast_examples" / "common" / "images" / "fault-proxy"
 # An address of this process alone, since two of the proxy's ports are fixed: all of 127.0.0.0/8 leads home.
 _ADDRESS = ".".join(map(str, (127, os.getpid() >> 16 & 255, os.getpid() >> 8 & 255, os.getpid() & 255)))
 _PORTS = {STOCK: 8001, PRICE: 8002}

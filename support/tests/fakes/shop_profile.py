@@ -7,12 +7,12 @@ from typing import Any
 
 import yaml
 
-from support.cluster import NotFound
-from support.paths import project_dir
-from support.profiles import load_profile
-from support.profiles.live import completed
+from holdfast.base.paths import project_dir
+from holdfast.kube import NotFound
+from holdfast.profiles import load_profile
+from holdfast.profiles.live import completed
 
-_MANIFESTS = project_dir() / "support" / "reference" / "jewelry_shop" / "manifests"
+_MANIFESTS = project_dir() / "support" / "holdfast_examples" / "jewelry_shop" / "manifests"
 
 
 class _Delivered:

@@ -11,19 +11,20 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.components import fault_injection, leaders
-from support.components.postgres.failover import Failover
-from support.components.redis.cluster import Redis
-from support.components.workloads.workloads import Parts
-from support.errors import ExitCode, Refusal
-from support.faults import history
-from support.faults.base import FaultRunner
-from support.faults.guards import Guards
-from support.limits import Limits
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Broken, Deadline, eventually
+from holdfast.faults import history
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.scenario import fault_injection
+from holdfast.scenario.workloads import Parts
+from holdfast.scenario.world import Things, World
+from holdfast.stores import leaders
+from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.redis.cluster import Redis
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, shop
-from support.waiting import Broken, Deadline, eventually
-from support.world import Things, World
 
 BLIND = "redis-sentinel-2 knows 1 followers instead of 2"
 
@@ -39,7 +40,7 @@ class Store:
     def problems(self, deadline: Deadline) -> list[str]:
         raise AssertionError("how it is set up forbids no fault")
 
-    def unrest(self, deadline: Deadline) -> list[str]:
+    def unsettled(self, deadline: Deadline) -> list[str]:
         self.looks += 1
         return self.sights.pop(0) if len(self.sights) > 1 else self.sights[0]
 
@@ -79,7 +80,7 @@ def test_a_cache_that_is_set_up_never_to_come_to_rest_breaks_the_promise(
     otherwise: dict[str, Any], ending: type[Exception]
 ) -> None:
     watcher = fake(**{"error": "", "followers": 2, "quorum": 2, "resolves_names": "yes", **otherwise})
-    cache = MagicMock(Redis, unrest=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
+    cache = MagicMock(Redis, unsettled=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
     cache.name = "cache"
     with pytest.raises(ending, match=BLIND):
         fault_injection.injector(world_of(shop(), cache))

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from support.faults.crashes import agent
+from holdfast.faults.crashes import agent
 from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
 
 pytestmark = needs_root

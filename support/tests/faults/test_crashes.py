@@ -6,17 +6,17 @@ import pytest
 from behave.model_type import Status
 from behave.parser import parse_feature
 
-from support.cluster.errors import ApiError, Unreachable
-from support.cluster.execution import ExecResult
-from support.errors import Refusal, Skipped
-from support.evidence.outcome import scenario_outcome
-from support.faults.base import FaultRunner
-from support.faults.crashes import PodsKilled, ProcessesKilled, agent, ephemeral
-from support.faults.guards import Guards
-from support.faults.processes import Place
-from support.faults.proof import FaultFailed
-from support.faults.scripts import PROCESS_1, Processes
-from support.running.needs import skip_if_told
+from holdfast.base.errors import Refusal, Skipped
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled, agent, ephemeral
+from holdfast.faults.guards import Guards
+from holdfast.faults.processes import Place
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.scripts import PROCESS_1, Processes
+from holdfast.kube.errors import ApiError, Unreachable
+from holdfast.kube.execution import ExecResult
+from holdfast.report.outcome import scenario_outcome
+from holdfast.runner.needs import skip_if_told
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
 PLACE = Place("shop", "db-0", "postgres")

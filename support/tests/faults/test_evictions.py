@@ -9,15 +9,15 @@ from typing import Any
 
 import pytest
 
-from support.cluster.client import Cluster
-from support.cluster.kubeconfig import Access
-from support.cluster.sign_in import SignIn
-from support.cluster.transport import ApiTransport
-from support.components.workloads.replacement import AskedFor, Maintenance, one_at_a_time
-from support.faults import pods
-from support.faults.proof import FaultFailed
+from holdfast.base.waiting import Unknown
+from holdfast.faults import pods
+from holdfast.faults.proof import FaultFailed
+from holdfast.kube.authentication import SignIn
+from holdfast.kube.client import Cluster
+from holdfast.kube.kubeconfig import Access
+from holdfast.kube.transport import ApiTransport
+from holdfast.workloads.replacement import AskedFor, Maintenance, one_at_a_time
 from support.tests.fakes.certificates import served
-from support.waiting import Unknown
 
 Json = dict[str, Any]
 GRANTED: Json = {"kind": "Status", "code": 201}

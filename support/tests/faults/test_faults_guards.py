@@ -7,13 +7,13 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.faults.base import FaultRunner
-from support.faults.guards import RUSH, Guards
-from support.faults.intents import ByItself, Intent
-from support.faults.machines import MachineFault, NodePowerOff
-from support.faults.pods import PodDeleted
-from support.platforms.base import NodeFaults
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters.base import NodeFaults
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import RUSH, Guards
+from holdfast.faults.intents import ByItself, Intent
+from holdfast.faults.nodes import NodeFault, NodePowerOff
+from holdfast.faults.pods import PodDeleted
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, machine, ready_pod, shop
 
 
@@ -120,7 +120,7 @@ class UntouchedNodes:
         raise AssertionError(f"{name} was called")
 
 
-def power_off(name: str) -> MachineFault:
+def power_off(name: str) -> NodeFault:
     nodes: NodeFaults = UntouchedNodes()  # type: ignore[assignment]
     return NodePowerOff(nodes, name, 30)
 

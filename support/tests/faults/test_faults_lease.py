@@ -6,11 +6,11 @@ import threading
 
 import pytest
 
-from support.cluster.errors import error_for
-from support.errors import Refusal
-from support.faults.base import FaultRunner
-from support.faults.guards import Guards
-from support.faults.lease import DURATION_S, RunLease, stop_runs
+from holdfast.base.errors import Refusal
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.lease import DURATION_S, RunLease, stop_runs
+from holdfast.kube.errors import error_for
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep
 
 

@@ -8,14 +8,14 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.clients.ways import Way
-from support.cluster.execution import ExecResult
-from support.cluster.selectors import selects
-from support.errors import Refusal
-from support.faults.base import FaultRunner
-from support.faults.intents import ByPatch
-from support.faults.policies import PartsCutOff, Severing, without
-from support.faults.processes import Place
+from holdfast.base.errors import Refusal
+from holdfast.clients.reachability import Way
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.intents import ByPatch
+from holdfast.faults.policies import ConnectionKill, PartsCutOff, without
+from holdfast.faults.processes import Place
+from holdfast.kube.execution import ExecResult
+from holdfast.kube.selectors import selects
 from support.tests.fakes.faults_fakes import FakeCluster
 
 WEB = {"app": "shop", "part": "web"}
@@ -85,7 +85,7 @@ def policy(name: str, labels: dict[str, str], rules: list[Any]) -> dict[str, Any
 
 
 def cut_off() -> PartsCutOff:
-    store = Severing(Place("shop", "store-0", "store"), ["end"])
+    store = ConnectionKill(Place("shop", "store-0", "store"), ["end"])
     way = Way("store-0", "10.0.0.1", 5432, "sql")
     return PartsCutOff([Place("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
 
@@ -111,7 +111,7 @@ def test_parts_are_cut_off_their_sessions_ended_and_the_policy_is_put_back() -> 
 
 
 def test_a_policy_that_is_put_back_at_once_is_not_judged(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("support.faults.policies._CLOSED_S", 0.0)
+    monkeypatch.setattr("holdfast.faults.policies._CLOSED_S", 0.0)
     net = Network({"from": [{"podSelector": IN_WORDS}]})
     net.fake.synced = {"to-store"}
     with pytest.raises(Refusal, match="Not judged: somebody else has put to-store back"):

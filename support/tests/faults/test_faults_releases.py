@@ -7,17 +7,17 @@ from typing import Any
 
 import pytest
 
-from support.cluster.errors import ApiError
-from support.components.workloads.rollout import missing_image
-from support.errors import Refusal
-from support.faults.base import Fault, FaultRunner
-from support.faults.guards import Guards
-from support.faults.halt import halt
-from support.faults.intents import ByPatch, read_all
-from support.faults.pods import PodsEvicted
-from support.faults.proof import FaultFailed
-from support.faults.releases import Released, rolled_out
-from support.faults.sizes import InstancesStopped
+from holdfast.base.errors import Refusal
+from holdfast.faults.base import Fault, FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.halt import halt
+from holdfast.faults.intents import ByPatch, read_all
+from holdfast.faults.pods import PodsEvicted
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.releases import Released, rolled_out
+from holdfast.faults.sizes import InstancesStopped
+from holdfast.kube.errors import ApiError
+from holdfast.workloads.rollout import missing_image
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
 TEMPLATE = {"spec": {"containers": [{"name": "till", "image": "till:1"}]}}
@@ -152,7 +152,7 @@ def test_a_paused_workload_is_not_released_to() -> None:
 
 def test_a_release_that_nobody_takes_over_is_told_and_put_back(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = deployed(observedGeneration=0)
-    monkeypatch.setattr("support.faults.releases.rolled_out", lambda _: True)  # so that it may begin
+    monkeypatch.setattr("holdfast.faults.releases.rolled_out", lambda _: True)  # so that it may begin
     with pytest.raises(FaultFailed, match="must be rolled out"):
         runner(cluster).inject(release(), within=0.1)
     assert template(cluster) == TEMPLATE

@@ -7,21 +7,21 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.cluster.errors import ApiError, Unreachable
-from support.cluster.execution import ExecResult
-from support.faults.base import FaultRunner
-from support.faults.divergence import DatabaseDiverged
-from support.faults.guards import Guards
-from support.faults.halt import halt
-from support.faults.intents import ByPatch, InContainer, read_all
-from support.faults.machines import ClusterPowerOff, NodeCutOff, NodePowerOff
-from support.faults.pods import PodDeleted
-from support.faults.processes import Place, ProcessesFrozen
-from support.faults.proof import FaultFailed
-from support.faults.roles import CacheMasterMove, DatabaseSwitchover, HandoverAsked, _is_suitable
-from support.faults.scripts import DATABASE_MEMBER, Processes
-from support.observers.observer import RedisAnswerError
-from support.observers.run import ObserverError
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.divergence import DatabaseDiverged
+from holdfast.faults.guards import Guards
+from holdfast.faults.halt import halt
+from holdfast.faults.intents import ByPatch, InContainer, read_all
+from holdfast.faults.nodes import ClusterPowerOff, NodeCutOff, NodePowerOff
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.roles import CacheMasterMove, DatabaseSwitchover, HandoverAsked, _is_suitable
+from holdfast.faults.scripts import DATABASE_MEMBER, Processes
+from holdfast.kube.errors import ApiError, Unreachable
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.observer import RedisAnswerError
+from holdfast.observer.run import ObserverError
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
 PLACE = Place("shop", "db-0", "postgres")
@@ -72,7 +72,7 @@ def test_a_fault_that_took_long_to_inject_is_mended_so_much_later(monkeypatch: p
     cluster, slow = shop(), MagicMock(kind="parts-cut-off", target="db", seconds=30)
     slow.precheck.return_value = "open"
     slow.remedies.return_value = [ByPatch("shop", "networkpolicies", "db", "uid", [])]
-    monkeypatch.setattr("support.faults.base.SYSTEM_CLOCK", MagicMock(now=lambda: 14.0 * slow.inject.call_count))
+    monkeypatch.setattr("holdfast.faults.base.SYSTEM_CLOCK", MagicMock(now=lambda: 14.0 * slow.inject.call_count))
     FaultRunner(cluster.as_cluster(), MagicMock(), "run").inject(slow)
     assert [one.seconds for one in read_all(cluster.as_cluster())] == [14 + 30 + 10]  # the last: past its end
 

@@ -5,10 +5,10 @@ import shutil
 import pytest
 from hamcrest import equal_to
 
-from support.faults import scripts
-from support.faults.scripts import Processes
+from holdfast.base.waiting import eventually
+from holdfast.faults import scripts
+from holdfast.faults.scripts import Processes
 from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
-from support.waiting import eventually
 
 pytestmark = needs_root
 SERVES = "import socket, time; s = socket.create_server(('', 8080)); open('ready', 'w'); time.sleep(99)"

@@ -8,8 +8,8 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.faults.proof import FaultFailed
-from support.faults.stores import CacheEmptied, LockHeld
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.stores import CacheEmptied, LockHeld
 
 CLUSTER: Any = None  # neither asks it
 

@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
-from support.cluster.execution import ExecResult
-from support.errors import Refusal
-from support.faults.halt import halt
-from support.faults.intents import InContainer, read_all
-from support.faults.processes import Place
-from support.faults.proof import FaultFailed
-from support.faults.volumes import VolumeFull, lacking
+from holdfast.base.errors import Refusal
+from holdfast.faults.halt import halt
+from holdfast.faults.intents import InContainer, read_all
+from holdfast.faults.processes import Place
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.volumes import VolumeFull, lacking
+from holdfast.kube.execution import ExecResult
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 from support.tests.faults.test_faults_runner import OnPlatform, runner
 

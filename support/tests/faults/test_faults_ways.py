@@ -11,11 +11,11 @@ from typing import Any, cast
 import pytest
 from hamcrest import equal_to
 
-from support.cluster.execution import ExecResult
-from support.faults.processes import Place
-from support.faults.proof import FaultFailed
-from support.faults.ways import WaysCut
-from support.waiting import eventually
+from holdfast.base.waiting import eventually
+from holdfast.faults.packet_drop import PacketsDropped
+from holdfast.faults.processes import Place
+from holdfast.faults.proof import FaultFailed
+from holdfast.kube.execution import ExecResult
 
 IPTABLES = """#!/bin/sh
 rules=$(dirname "$0")/rules; what=$2; shift 2
@@ -46,8 +46,11 @@ class Shell:
         return [line.partition(" -j ")[0] for line in (self._folder / "rules").read_text().splitlines()]
 
 
-def cut(folder: Path, seconds: float, dropped: int = 3) -> tuple[WaysCut, Any]:
-    fault, shell = WaysCut(Place("cloud", "a", "engine"), [("10.0.0.1", 8080)], [8084], seconds), Shell(folder, dropped)
+def cut(folder: Path, seconds: float, dropped: int = 3) -> tuple[PacketsDropped, Any]:
+    fault, shell = (
+        PacketsDropped(Place("cloud", "a", "engine"), [("10.0.0.1", 8080)], [8084], seconds),
+        Shell(folder, dropped),
+    )
     fault.inject(cast(Any, shell))
     return fault, shell
 

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 
 import pytest
 
-from support.cluster import NotFound
-from support.cluster.execution import ExecResult
-from support.errors import Refusal
-from support.faults.processes import Place
-from support.faults.proof import FaultFailed
-from support.faults.workers import ChildKilled
+from holdfast.base.errors import Refusal
+from holdfast.faults.processes import Place
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.workers import ChildKilled
+from holdfast.kube import NotFound
+from holdfast.kube.execution import ExecResult
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 
 PLACE = Place("shop", "db-0", "postgres")

@@ -15,8 +15,8 @@ from urllib.error import HTTPError
 
 import pytest
 
-from support.faults.intents import ByItself, ByPatch, ByPlatform, InContainer, Intent, Remedy
-from support.faults.janitor_agent import HttpApi, Janitor
+from holdfast.faults.intents import ByItself, ByPatch, ByPlatform, InContainer, Intent, Remedy
+from holdfast.faults.janitor_agent import HttpApi, Janitor
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 BACK = ByPatch("shop", "deployments", "till", "uid-1", [{"op": "replace", "path": "/spec/template", "value": {"a": 1}}])

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 import yaml
 
-from support.faults import janitor
-from support.faults.janitor_agent import FRESH_S, READY_PORT, HttpApi, Janitor, Readiness, api_server
-from support.observers.install import NotInstalled, Workload
+from holdfast.faults import janitor
+from holdfast.faults.janitor_agent import FRESH_S, READY_PORT, HttpApi, Janitor, Readiness, api_server
+from holdfast.observer.install import NotInstalled, Workload
 from support.tests.controls.control import fake
 from support.tests.fakes.certificates import issue, served
 from support.tests.fakes.small_api import SUCCESS, _Handler

@@ -11,21 +11,21 @@ from typing import Any
 
 import pytest
 
-from support.cluster.errors import Unreachable, error_for
-from support.equipment import guards_of, open_fault_desk
-from support.errors import ExitCode, Refusal
-from support.faults.base import Fault, FaultRunner
-from support.faults.crashes import ProcessesKilled
-from support.faults.intents import ByItself, Intent
-from support.faults.lease import LABEL, RunLease
-from support.faults.machines import NodeCutOff, NodeFrozen, NodePowerOff
-from support.faults.pods import PodDeleted
-from support.faults.processes import Place, ProcessesFrozen
-from support.faults.proof import FaultFailed
-from support.faults.scripts import DATABASE_MEMBER, Processes
-from support.limits import Limits
-from support.profiles import Profile
-from support.profiles.differences import Lacks
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import Limits
+from holdfast.faults.base import Fault, FaultRunner
+from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.intents import ByItself, Intent
+from holdfast.faults.lease import LABEL, RunLease
+from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.scripts import DATABASE_MEMBER, Processes
+from holdfast.kube.errors import Unreachable, error_for
+from holdfast.profiles import Profile
+from holdfast.profiles.differences import Lacks
+from holdfast.runner.equipment import guards_of, open_fault_session
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.faults_fakes import Sweep
 from support.tests.fakes.shop_profile import SHOP
@@ -383,7 +383,7 @@ def test_not_even_the_janitor_comes_to_the_wrong_place(case: Case) -> None:
     api = safe()
     case.spoil(api)
     cluster = api.cluster(case.context)
-    refused(lambda: open_fault_desk(cluster, profile(case), Limits(), RUN), api, case.words)
+    refused(lambda: open_fault_session(cluster, profile(case), Limits(), RUN), api, case.words)
 
 
 def test_nothing_is_brought_beside_another_run_that_lives(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -395,6 +395,6 @@ def test_nothing_is_brought_beside_another_run_that_lives(monkeypatch: pytest.Mo
 
     monkeypatch.setattr(RunLease.__init__, "__defaults__", (meanwhile,))
     told = refused(
-        lambda: open_fault_desk(api.cluster(), profile(Case("", "")), Limits(), RUN), api, "Another run (other)"
+        lambda: open_fault_session(api.cluster(), profile(Case("", "")), Limits(), RUN), api, "Another run (other)"
     )
     assert told.exit_code == ExitCode.IN_THE_WAY

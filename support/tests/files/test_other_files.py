@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 import yaml
 
-from support.catalogue import promises
-from support.cluster.kubeconfig import read
-from support.errors import ExitCode, Refusal
+from holdfast.base.catalogue import promises
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.kube.kubeconfig import read
 
 CATALOGUE = "requirements:\n- id: WB-900\n  title: It works.\n"
 KUBECONFIG = """\

@@ -10,9 +10,10 @@ from unittest import mock
 
 import pytest
 
-from support import catalogue, cli
-from support.cluster.errors import error_for
-from support.errors import ExitCode
+from holdfast import cli
+from holdfast.base import catalogue
+from holdfast.base.errors import ExitCode
+from holdfast.kube.errors import error_for
 from support.tests.fakes.small_api import SmallApi, small_api
 
 SITE = "promises: [web]\ncluster:\n  namespace: site\n  context: staging\nweb: {site: {url: 'http://site'}}\n"
@@ -88,7 +89,7 @@ def test_halt_needs_no_catalogue(
 ) -> None:
     (folder := tmp_path / "requirements").mkdir()
     (folder / "web.yaml").write_text("requirements:\n- id: WB-900\n  title: Checkout: it works.\n")
-    monkeypatch.setattr("support.profiles.promises", lambda: catalogue.promises(folder))
+    monkeypatch.setattr("holdfast.profiles.promises", lambda: catalogue.promises(folder))
     assert halted(apis, SITE) == ["staging"]
     assert f"The catalogue {folder / 'web.yaml'} has a mistake: line 3" in capsys.readouterr().err
 
@@ -113,7 +114,7 @@ def test_a_file_is_checked_without_a_cluster(words: str, code: int, capfd: pytes
 
 
 def test_halt_outlives_any_error_in_loading_a_profile(apis: Apis, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("support.profiles.own_sections", mock.Mock(side_effect=SyntaxError))
+    monkeypatch.setattr("holdfast.profiles.own_sections", mock.Mock(side_effect=SyntaxError))
     assert halted(apis, SITE) == ["staging"]
 
 
@@ -121,7 +122,7 @@ def test_halt_goes_on_when_one_cluster_refuses_it(
     apis: Apis, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     refused = error_for(403, "Forbidden", "configmaps is forbidden")
-    monkeypatch.setattr("support.faults.intents.read_all", mock.Mock(side_effect=[refused, []]))
+    monkeypatch.setattr("holdfast.faults.intents.read_all", mock.Mock(side_effect=[refused, []]))
     Path("own.yaml").write_text(SITE + "cluster: {context: production}")
     assert cli.main(["--profile", "own.yaml", "halt"]) == ExitCode.MISSING_RIGHT
     told = capsys.readouterr()

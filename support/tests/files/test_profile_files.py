@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 import yaml
 
-from support.cluster.kinds import kind_of
-from support.errors import ExitCode, Refusal
-from support.paths import project_dir
-from support.profiles import Profile, load_profile, profile_names
-from support.profiles.differences import Allow, Lacks
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import project_dir
+from holdfast.kube.kinds import kind_of
+from holdfast.profiles import Profile, load_profile, profile_names
+from holdfast.profiles.differences import Allow, Lacks
 
 SITE = """\
 promises: [web]
@@ -123,7 +123,7 @@ def test_a_body_is_sent_as_it_was_typed(typed: str, sent: object) -> None:
 
 @pytest.mark.parametrize("word", ["no", '"no"', "off", "false"])
 def test_a_switch_of_a_system_is_off(word: str) -> None:
-    shop = (project_dir() / "support/profiles/jewelry-shop.yaml").read_text()
+    shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     assert not loaded(shop).lacking("own.receipts")
     assert loaded(shop.replace("  receipts: true", f"  receipts: {word}")).lacking("own.receipts")
 

@@ -16,7 +16,7 @@ import psycopg
 import pytest
 from psycopg.rows import dict_row
 
-from support.components.postgres import tables
+from holdfast.stores.postgres import tables
 
 SCHEMA = """
 CREATE TABLE customer (number int PRIMARY KEY);

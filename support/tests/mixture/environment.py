@@ -4,10 +4,10 @@ import os
 from typing import Any
 from unittest.mock import MagicMock
 
-from support.errors import ExitCode, Refusal
-from support.evidence.attach import attach_text
-from support.evidence.formatter import also_checked, report_run_error
-from support.evidence.redaction import register
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.report.attach import attach_text
+from holdfast.report.formatter import also_checked, report_run_error
+from holdfast.report.redaction import register
 
 # In parts: the line of code that raises an error is shown in its trace.
 SECRET = "password=" + "hunter" + "22"
@@ -76,7 +76,7 @@ def after_step(context: Any, step: Any) -> None:
         raise RuntimeError("evidence could not be kept")
     if "life.refused" in context.scenario.tags:
         refusal = Refusal("The cluster takes this run for dead.", "Start it again.", ExitCode.MISSING_RIGHT)
-        from support import lifecycle  # a second of every start, and few runs come here
+        from holdfast.runner import lifecycle  # a second of every start, and few runs come here
 
         lifecycle.judge(MagicMock(demand_life=MagicMock(side_effect=refusal)), step)
 

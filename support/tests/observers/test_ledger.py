@@ -5,9 +5,9 @@ from __future__ import annotations
 import random
 from dataclasses import replace
 
-from support.observers.agent.notes import note, read_note
-from support.observers.attempts import Attempt, Outcome
-from support.observers.ledger import StoredRow, compare, row_of_cache, row_of_sale, row_of_table
+from holdfast.observer.agent.ledger_ids import note, read_note
+from holdfast.observer.attempts import Attempt, Outcome
+from holdfast.observer.ledger import StoredRow, compare, row_of_cache, row_of_sale, row_of_table
 
 LEDGER = "r7"
 

@@ -10,18 +10,11 @@ from typing import Any
 import psycopg
 import pytest
 
-from support.observers.agent.notes import read_note
-from support.observers.agent.probes import Probe, probe_from
-from support.observers.agent.result import Result
-from support.observers.agent.sql import Account, Connection, Late
-from support.observers.plan import (
-    CacheProbe,
-    DirectProbe,
-    HttpProbe,
-    Sign,
-    WriteProbe,
-    read_probe,
-)
+from holdfast.observer.agent.ledger_ids import read_note
+from holdfast.observer.agent.probes import Probe, probe_from
+from holdfast.observer.agent.result import Result
+from holdfast.observer.agent.sql import Account, Connection, Late
+from holdfast.observer.plan import CacheProbe, DirectProbe, HttpProbe, Sign, WriteProbe, read_probe
 from support.tests.fakes.observers_fakes import NOBODY, Talk, cut, http, played, silent
 
 REFUSED = (Sign(400, 499), Sign(503, 503, "outcome", "not_done"))

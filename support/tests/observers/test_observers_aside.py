@@ -12,21 +12,21 @@ from typing import Any
 
 import pytest
 
-from support.observers.agent.aside import Aside, here_or_aside
-from support.observers.agent.probes import HttpProbe
-from support.observers.plan import DirectProbe, read_probe
+from holdfast.observer.agent.probe_process import ProbeProcess, probe_or_subprocess
+from holdfast.observer.agent.probes import HttpProbe
+from holdfast.observer.plan import DirectProbe, read_probe
 
 _NOBODY_S = 5.0  # seconds that an attempt may take in which nobody answers
 
 
-def probe(port: int) -> Aside:
+def probe(port: int) -> ProbeProcess:
     spec = DirectProbe("direct", 20, "127.0.0.1", "u", "p", "d", "r7", port=port, connect_s=_NOBODY_S).spec()
-    made = here_or_aside(spec)
-    assert isinstance(made, Aside)
+    made = probe_or_subprocess(spec)
+    assert isinstance(made, ProbeProcess)
     return made
 
 
-async def ended(made: Aside) -> None:
+async def ended(made: ProbeProcess) -> None:
     made.close()
     assert made._process is not None
     assert made._process.stdin is not None
@@ -74,9 +74,9 @@ def test_a_lost_process_leaves_its_attempts_unknown_and_sends_nothing_more() -> 
 
 
 def test_what_does_not_compute_is_made_here() -> None:
-    assert isinstance(here_or_aside(read_probe("looks", 5, "http://x", "1", {}).spec()), HttpProbe)
+    assert isinstance(probe_or_subprocess(read_probe("looks", 5, "http://x", "1", {}).spec()), HttpProbe)
 
 
 def test_a_plan_that_cannot_be_executed_is_refused_at_once() -> None:
     with pytest.raises(KeyError):
-        here_or_aside({"kind": "direct", "name": "x", "rate": 1})
+        probe_or_subprocess({"kind": "direct", "name": "x", "rate": 1})

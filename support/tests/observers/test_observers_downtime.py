@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from support.observers.attempts import Attempt, Outcome, unwatched
-from support.observers.downtime import HOLD_S, downtime, longest_gap
+from holdfast.observer.attempts import Attempt, Outcome, unwatched
+from holdfast.observer.downtime import HOLD_S, downtime, longest_gap
 
 BEFORE_S, AFTER_S = 15.0, 25.0  # seconds of a healthy service around each simulated outage
 

@@ -12,8 +12,8 @@ import grpc
 import pytest
 from grpc_health.v1 import health, health_pb2_grpc
 
-from support.observers.agent.grpc import call
-from support.observers.agent.web import Reply
+from holdfast.observer.agent.grpc import call
+from holdfast.observer.agent.web import Reply
 
 HEALTH = "/grpc.health.v1.Health/Check"
 

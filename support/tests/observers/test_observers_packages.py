@@ -9,10 +9,10 @@ from pathlib import Path
 
 from ref_testing import PYTHON
 
-from support.faults import janitor
-from support.observers import observer
-from support.observers.install import Workload
-from support.profiles.observer import Source
+from holdfast.faults import janitor
+from holdfast.observer import observer
+from holdfast.observer.install import Workload
+from holdfast.profiles.observer import Source
 from support.tests.fakes.observers_fakes import played
 
 SIGN_IN = """

@@ -7,13 +7,13 @@ from typing import Any, cast
 
 import pytest
 
-from support.cluster.client import Cluster
-from support.cluster.errors import Unreachable
-from support.observers.clock import ClockReading
-from support.observers.observer import Observer, ObserverError, RedisAnswerError
-from support.observers.plan import HttpProbe, ProbePlan
-from support.observers.run import ProbeRun
-from support.waiting import Unknown
+from holdfast.base.waiting import Unknown
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import Unreachable
+from holdfast.observer.clock import ClockReading
+from holdfast.observer.observer import Observer, ObserverError, RedisAnswerError
+from holdfast.observer.plan import HttpProbe, ProbePlan
+from holdfast.observer.run import ProbeRun
 
 
 class FakeClock:

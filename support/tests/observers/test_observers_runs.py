@@ -11,19 +11,12 @@ from typing import Any
 
 import pytest
 
-from support.observers.agent.asks import ask
-from support.observers.agent.runs import Runs
-from support.observers.agent.server import Server
-from support.observers.agent.web import exchange
-from support.observers.attempts import Journal
-from support.observers.plan import (
-    CacheProbe,
-    DirectProbe,
-    HttpProbe,
-    ProbePlan,
-    ProbeSpec,
-    WriteProbe,
-)
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.server import Server
+from holdfast.observer.agent.web import exchange
+from holdfast.observer.attempts import Journal
+from holdfast.observer.plan import CacheProbe, DirectProbe, HttpProbe, ProbePlan, ProbeSpec, WriteProbe
 from support.tests.fakes.observers_fakes import NOBODY, http, played, silent
 
 

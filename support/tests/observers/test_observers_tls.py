@@ -8,9 +8,9 @@ import time
 from collections import deque
 from typing import Any
 
-from support.observers.agent.asks import ask
-from support.observers.agent.web import Line, exchange
-from support.platforms.secret_values import missing
+from holdfast.clusters.secret_values import missing
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.web import Line, exchange
 from support.tests.fakes.observers_fakes import http, played
 
 MADE = missing({"ca": {"crt": "authority"}, "own": {"leaf": {"name": "door", "for": ["server"]}}}, {}, "test")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from support.observers.attempts import Attempt
-from support.observers.clock import ClockReading, read_clock
-from support.observers.overlap import Seen, judge_overlap, overlaps, terms
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.clock import ClockReading, read_clock
+from holdfast.observer.overlap import Seen, judge_overlap, overlaps, terms
 
 
 def acks(member: str, timeline: str, begin: float, end: float, every: float = 0.05) -> list[Attempt]:

@@ -7,10 +7,10 @@ from typing import cast
 
 import pytest
 
-from support.components.traffic import Traffic
-from support.observers.attempts import Attempt, Journal, Outcome
-from support.observers.run import ProbeRun
-from support.systems.jewelry_shop.customers import SALES
+from holdfast.observer.attempts import Attempt, Journal, Outcome
+from holdfast.observer.run import ProbeRun
+from holdfast.scenario.traffic import Traffic
+from holdfast_examples.jewelry_shop.binding.customers import SALES
 
 SLOT = 0.05  # seconds: twenty attempts a second
 

@@ -7,9 +7,9 @@ from dataclasses import replace
 
 import pytest
 
-from support.observers.attempts import Attempt, Journal, Lateness
-from support.observers.downtime import Downtime, Outage
-from support.observers.verdicts import Evidence, judge, measure, service
+from holdfast.observer.attempts import Attempt, Journal, Lateness
+from holdfast.observer.downtime import Downtime, Outage
+from holdfast.observer.verdicts import Evidence, judge, measure, service
 
 GOOD = Evidence(confirmed_before=300, confirmed_after=300, late=Lateness(0.002), slot=0.05)
 

@@ -19,17 +19,17 @@ from unittest.mock import patch
 import pytest
 import yaml
 
-from support import cli, lifecycle, profiles
-from support.cluster.kubeconfig import read
-from support.errors import ExitCode, Refusal
-from support.evidence import places
-from support.paths import project_dir
-from support.platforms import choice, delivery, kubectl
-from support.platforms.base import Need
-from support.platforms.docker import DockerPlatform
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.profiles import files, load_profile
-from support.running import run
+from holdfast import cli, profiles
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import project_dir
+from holdfast.clusters import choice, delivery, kubectl
+from holdfast.clusters.base import Need
+from holdfast.clusters.docker import DockerProvider
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.kube.kubeconfig import read
+from holdfast.profiles import files, load_profile
+from holdfast.report import folders
+from holdfast.runner import lifecycle, run
 from support.tests.running.test_parallel import PARALLEL, behave, project
 
 
@@ -92,13 +92,13 @@ def home(tmp_path: Path, own: Stub, far: Stub) -> Iterator[Path]:
     """A home with the project's own cluster and a kubeconfig for another one; no variable chooses any of them."""
     own.write(tmp_path / "state/kubeconfig")
     far.write(tmp_path / "far")
-    shipped = (project_dir() / "support/profiles/jewelry-shop.yaml").read_text()
+    shipped = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
     (tmp_path / "shop.yaml").write_text(shipped.replace("cluster: {", "cluster: {context: far, "))
     (tmp_path / "folder").mkdir()
     before, terminated = Path.cwd(), signal.getsignal(signal.SIGTERM)
     own.asked.clear()
     far.asked.clear()
-    with patch.dict(os.environ), patch.object(DockerPlatform, "doctor", lambda _: [Need("docker", False, "")]):
+    with patch.dict(os.environ), patch.object(DockerProvider, "doctor", lambda _: [Need("docker", False, "")]):
         for name in [name for name in os.environ if name.startswith(("HOLDFAST_", "KUBE"))]:
             del os.environ[name]
         os.environ |= {"HOME": str(tmp_path), "HOLDFAST_STATE": str(tmp_path / "state")}
@@ -182,8 +182,8 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
     monkeypatch.setattr(profiles, "read", _READ_ONCE)
     monkeypatch.setattr(run, "behave", _child)
     monkeypatch.setattr(run.report, "install", lambda: None)
-    monkeypatch.setattr(places, "new_run_dir", lambda _: home)
-    monkeypatch.setattr(EmbeddedPlatform, "up", lambda *_: None)
+    monkeypatch.setattr(folders, "new_run_dir", lambda _: home)
+    monkeypatch.setattr(EmbeddedProvider, "up", lambda *_: None)
     monkeypatch.setattr(delivery, "deliver", lambda *_: None)
     monkeypatch.setattr(kubectl, "program", lambda _: Path("kubectl"))
     monkeypatch.setattr(os, "execve", _become)
@@ -262,7 +262,7 @@ def test_profiles_of_several_clusters_are_refused(home: Path) -> None:
 _SOMEBODY_SWITCHES = """
 import os
 from pathlib import Path
-from support.platforms import choice
+from holdfast.clusters import choice
 def before_all(context):
     with open(os.environ["DIARY"], "a") as diary:
         diary.write(choice.settle(print).context + "\\n")
@@ -378,7 +378,7 @@ def test_who_stops_reading_gets_no_stack_trace(home: Path) -> None:
     reading, writing = os.pipe()
     os.close(reading)
     ended = subprocess.run(
-        [sys.executable, "-m", "support.cli", "status"], stdout=writing, stderr=subprocess.PIPE, text=True, check=False
+        [sys.executable, "-m", "holdfast.cli", "status"], stdout=writing, stderr=subprocess.PIPE, text=True, check=False
     )
     os.close(writing)
     assert (ended.returncode, ended.stderr) == (ExitCode.UNREAD, "")

@@ -10,19 +10,19 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.catalogue import promises
-from support.errors import Refusal
-from support.paths import project_dir
-from support.platforms import delivery, freshness, kubectl, sabotage
-from support.platforms.base import ImageArchive, NodeState
-from support.platforms.commands import CommandFailed
-from support.platforms.embedded import system_images
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.freshness import lack_of
-from support.platforms.systems import ALL, LABEL, System, every, named
-from support.profiles import load_profile
-from support.profiles.workload import AtLeast
-from support.progress import Steps
+from holdfast.base.catalogue import promises
+from holdfast.base.errors import Refusal
+from holdfast.base.paths import project_dir
+from holdfast.base.progress import Steps
+from holdfast.clusters import delivery, freshness, kubectl, sabotage
+from holdfast.clusters.base import ImageArchive, NodeState
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.embedded import system_images
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.freshness import lack_of
+from holdfast.clusters.systems import ALL, LABEL, System, every, named
+from holdfast.profiles import load_profile
+from holdfast.profiles.workload import AtLeast
 from support.tests.acceptance.conftest import SYSTEMS
 
 SHOP = System("jewelry-shop")
@@ -149,7 +149,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
 
 
 def _delivery() -> delivery._Delivery:
-    return delivery._Delivery(SHOP, EmbeddedPlatform())
+    return delivery._Delivery(SHOP, EmbeddedProvider())
 
 
 def test_an_interrupted_proof_is_a_reason_to_start_anew(asked: FakeKubectl) -> None:
@@ -180,7 +180,7 @@ def _broken(kind: str, *steps: dict[str, Any]) -> sabotage.Sabotage:
 @pytest.fixture
 def saboteur(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Saboteur:
     monkeypatch.setattr(delivery, "deliver", lambda *_, **__: asked.asked.append("(delivered)"))
-    return sabotage.Saboteur(SHOP, EmbeddedPlatform(), Steps())
+    return sabotage.Saboteur(SHOP, EmbeddedProvider(), Steps())
 
 
 def test_several_variants_are_delivered_and_applied_as_one(
@@ -307,7 +307,7 @@ def test_sizes_that_a_sabotage_has_changed_are_given_back(monkeypatch: pytest.Mo
         return json.dumps({"items": [item, other]}) if arguments[0] == "get" else ""
 
     monkeypatch.setattr(kubectl, "run", answer)
-    delivery.restore_sizes(EmbeddedPlatform())
+    delivery.restore_sizes(EmbeddedProvider())
     assert asked[1] == "--namespace kube-system scale deployment/m --replicas=2"
     assert not any("deployment/n" in words for words in asked)
 
@@ -315,7 +315,7 @@ def test_sizes_that_a_sabotage_has_changed_are_given_back(monkeypatch: pytest.Mo
 def test_the_namespace_says_which_system_lives_there(monkeypatch: pytest.MonkeyPatch) -> None:
     rendered = "{kind: Namespace, metadata: {name: two-rooms}}\n---\n{kind: Service, metadata: {name: hall}}"
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: rendered)
-    namespace, service = delivery._Delivery(ROOMS, EmbeddedPlatform()).rendered()
+    namespace, service = delivery._Delivery(ROOMS, EmbeddedProvider()).rendered()
     assert namespace["metadata"]["labels"] == {LABEL: "two-rooms"}
     assert "labels" not in service["metadata"]
 
@@ -327,14 +327,14 @@ def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(asked: FakeKub
     assert (variant.called("Deployment/hall"), variant.called("settings")) == ("Deployment/b-hall", "b-settings")
     asked.namespace = {"name": "two-rooms-b", "labels": {LABEL: "two-rooms"}}
     asked.annotations = {delivery.MARK: "TR-H-01"}
-    one = delivery._Delivery(ROOMS, EmbeddedPlatform())
+    one = delivery._Delivery(ROOMS, EmbeddedProvider())
     assert "TR-H-01" in one._reason_to_start_anew()
     one.remove()
     assert "delete namespace two-rooms-b" in asked.asked[-1]
 
 
 def test_switches_go_where_the_system_says(asked: FakeKubectl) -> None:
-    sabotage.Saboteur(ROOMS, EmbeddedPlatform(), Steps()).apply(_broken("switch", {"switch": "dark"}))
+    sabotage.Saboteur(ROOMS, EmbeddedProvider(), Steps()).apply(_broken("switch", {"switch": "dark"}))
     assert any("patch configmap settings" in words and '{"SABOTAGE": "dark"}' in words for words in asked.asked)
     assert [words for words in asked.asked if "rollout restart" in words] == [
         "--namespace two-rooms rollout restart deployment/hall"

@@ -9,11 +9,11 @@ from subprocess import CompletedProcess
 import pytest
 import yaml
 
-from support.errors import ExitCode, Refusal
-from support.platforms import choice, docker
-from support.platforms.base import ImageArchive
-from support.platforms.docker import K3D, KIND, DockerEngine, DockerPlatform, Maker
-from support.platforms.embedded import platform_images
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import choice, docker
+from holdfast.clusters.base import ImageArchive
+from holdfast.clusters.docker import K3D, KIND, ClusterTool, DockerEngine, DockerProvider
+from holdfast.clusters.embedded import platform_images
 
 MACHINES = {
     K3D.label: ["k3d-holdfast-server-0", "k3d-holdfast-agent-0"],
@@ -51,7 +51,7 @@ def shell(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Shell:
     monkeypatch.setattr("shutil.which", lambda tool: f"/bin/{tool}")
     monkeypatch.setattr(platform_images, "prepare", lambda tried, *_: tried[0])
     monkeypatch.setattr(platform_images, "own_archives", lambda *_: [ImageArchive(tmp_path / "platform-1.tar", "1")])
-    monkeypatch.setattr(DockerPlatform, "_add_ons", lambda *_: None)
+    monkeypatch.setattr(DockerProvider, "_add_ons", lambda *_: None)
     return made
 
 
@@ -65,8 +65,8 @@ LOADED = {"k3d": "k3d image import --cluster holdfast", "kind": "kind load image
 
 
 @both
-def test_a_cluster_is_made_once_and_images_are_loaded_once(shell: Shell, maker: Maker, tmp_path: Path) -> None:
-    platform = DockerPlatform(maker)
+def test_a_cluster_is_made_once_and_images_are_loaded_once(shell: Shell, maker: ClusterTool, tmp_path: Path) -> None:
+    platform = DockerProvider(maker)
     shell.empty = True
     platform.up(3)
     assert CREATED[maker.name] in shell.asked
@@ -89,9 +89,9 @@ def test_the_control_plane_of_kind_is_one_of_the_machines() -> None:
 
 
 @both
-def test_without_root_no_cluster_is_made(shell: Shell, maker: Maker, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_without_root_no_cluster_is_made(shell: Shell, maker: ClusterTool, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.geteuid", lambda: 1000)  # some user
-    platform = DockerPlatform(maker)
+    platform = DockerProvider(maker)
     with pytest.raises(Refusal, match=f"root to build the images for {maker.name}") as refused:
         platform.up(3)
     assert (refused.value.exit_code, shell.asked) == (ExitCode.NOT_ROOT, [])
@@ -100,7 +100,7 @@ def test_without_root_no_cluster_is_made(shell: Shell, maker: Maker, monkeypatch
 
 
 @both
-def test_power_is_cut_by_kill_and_waited_for(shell: Shell, maker: Maker) -> None:
+def test_power_is_cut_by_kill_and_waited_for(shell: Shell, maker: ClusterTool) -> None:
     DockerEngine(maker).kill(["holdfast-worker"])
     assert shell.asked == ["docker kill holdfast-worker", "docker wait holdfast-worker"]
 
@@ -111,23 +111,23 @@ def test_a_machine_is_cut_off_by_programs_of_the_host(shell: Shell) -> None:
 
 
 @both
-def test_it_is_known_since_when_each_machine_has_its_power(shell: Shell, maker: Maker) -> None:
-    nodes = DockerPlatform(maker).status().nodes
+def test_it_is_known_since_when_each_machine_has_its_power(shell: Shell, maker: ClusterTool) -> None:
+    nodes = DockerProvider(maker).status().nodes
     assert [node.name for node in nodes] == MACHINES[maker.label]
     assert nodes[1].since - nodes[0].since == pytest.approx(5 - 0.123456)  # seconds
 
 
 @both
-def test_an_unknown_machine_is_refused(shell: Shell, maker: Maker) -> None:
+def test_an_unknown_machine_is_refused(shell: Shell, maker: ClusterTool) -> None:
     with pytest.raises(Refusal, match=MACHINES[maker.label][1]):
-        DockerPlatform(maker).node_faults.is_powered("moon")
+        DockerProvider(maker).node_faults.is_powered("moon")
 
 
 @both
-def test_without_docker_the_remedy_is_named(monkeypatch: pytest.MonkeyPatch, maker: Maker) -> None:
+def test_without_docker_the_remedy_is_named(monkeypatch: pytest.MonkeyPatch, maker: ClusterTool) -> None:
     monkeypatch.setattr("shutil.which", lambda _: None)
     with pytest.raises(Refusal, match=f"docker and {maker.name}") as refused:
-        DockerPlatform(maker).status()
+        DockerProvider(maker).status()
     assert refused.value.exit_code == ExitCode.NO_PLATFORM
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from support.platforms.embedded import entrance
+from holdfast.clusters.embedded import ingress
 
 CONTOUR: dict[str, Any] = {
     "kind": "Deployment",
@@ -33,15 +33,15 @@ ENVOY: dict[str, Any] = {
 
 
 def made(stock: dict[str, Any]) -> dict[str, Any]:
-    return entrance.adapted(copy.deepcopy(stock))
+    return ingress.adapted(copy.deepcopy(stock))
 
 
 def test_contour_is_beside_the_control_plane_and_envoy_finds_it_by_the_machines_address() -> None:
-    contour = entrance.beside("10.0.0.1", made(CONTOUR))["spec"]
+    contour = ingress.beside("10.0.0.1", made(CONTOUR))["spec"]
     assert contour["replicas"] == 1
     assert contour["strategy"] == {"type": "Recreate"}, "a second one on the machine would find its ports taken"
     assert contour["template"]["spec"]["hostNetwork"]
-    envoy = entrance.beside("10.0.0.1", made(ENVOY))["spec"]["template"]["spec"]
+    envoy = ingress.beside("10.0.0.1", made(ENVOY))["spec"]["template"]["spec"]
     assert envoy["initContainers"][0]["args"] == ["bootstrap", "--xds-address=10.0.0.1", "--xds-port=1"]
     assert "hostNetwork" not in envoy
 
@@ -56,4 +56,4 @@ def test_elsewhere_both_stay_where_they_are_shipped_to() -> None:
 
 
 def test_objects_without_pods_stay_as_they_are() -> None:
-    assert entrance.beside("10.0.0.1", {"kind": "ConfigMap"}) == {"kind": "ConfigMap"}
+    assert ingress.beside("10.0.0.1", {"kind": "ConfigMap"}) == {"kind": "ConfigMap"}

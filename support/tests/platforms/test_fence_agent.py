@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from support.platforms.embedded.fences import __main__, api, table
-from support.platforms.embedded.fences.__main__ import Agent
-from support.platforms.embedded.fences.api import State
-from support.platforms.embedded.fences.machine import Addresses, Nft
-from support.platforms.embedded.fences.model import Port, read_pod
-from support.platforms.embedded.layout import HERE as HERE_OF_NODES
+from holdfast.clusters.embedded.layout import HERE as HERE_OF_NODES
+from holdfast.clusters.embedded.netpol import __main__, api, table
+from holdfast.clusters.embedded.netpol.__main__ import Agent
+from holdfast.clusters.embedded.netpol.api import State
+from holdfast.clusters.embedded.netpol.model import Port, read_pod
+from holdfast.clusters.embedded.netpol.node import Addresses, Nft
 
 HTTP = Port("http", "TCP", 8080)
 
@@ -131,10 +131,10 @@ def test_a_list_is_followed_from_its_version_until_that_is_gone(monkeypatch: pyt
 class FakeNft(Nft):
     def __init__(self) -> None:
         super().__init__(())
-        self.put_in: list[table.Fences] = []
+        self.put_in: list[table.Ruleset] = []
         self.there = [table.frame_mark()]
 
-    def put(self, fences: table.Fences) -> None:
+    def put(self, fences: table.Ruleset) -> None:
         self.put_in.append(fences)
 
     def chains(self) -> list[str]:

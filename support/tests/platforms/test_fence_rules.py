@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from support.platforms.embedded.fences import table
-from support.platforms.embedded.fences.model import Cluster, Json, Labels, Pod, Port, selects
-from support.platforms.embedded.fences.rules import Rules
+from holdfast.clusters.embedded.netpol import table
+from holdfast.clusters.embedded.netpol.model import Cluster, Json, Labels, Pod, Port, selects
+from holdfast.clusters.embedded.netpol.rules import Rules
 
 HTTP = Port("http", "TCP", 8080)
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from support.platforms import toolchain
-from support.platforms.embedded import images, system_images
-from support.platforms.embedded.system_images import COMMON
+from holdfast.clusters import toolchain
+from holdfast.clusters.embedded import images, system_images
+from holdfast.clusters.embedded.system_images import COMMON
 
 FOLDERS = [COMMON, *(file.parent for file in COMMON.parent.rglob("images.yaml") if file.parent != COMMON)]
 PYTHON = "3.11.2"  # Debian 12's: some packages need more on it than on a later 3.11

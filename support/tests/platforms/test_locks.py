@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.locks import UP, alone, cluster_for
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.locks import UP, alone, cluster_for
 
 HOLDER = """
 import sys
-from support.locks import cluster_for
+from holdfast.base.locks import cluster_for
 with cluster_for(sys.argv[1], "embedded", print):
     print("held", flush=True)
     sys.stdin.read()

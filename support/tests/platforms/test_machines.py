@@ -9,10 +9,10 @@ from typing import Any, cast
 
 import pytest
 
-from support.platforms.embedded import network, nodes
-from support.platforms.embedded.layout import Folders, Node
-from support.platforms.embedded.podman import Container, Podman
-from support.platforms.node_faults import ContainerNodeFaults
+from holdfast.clusters.embedded import network, nodes
+from holdfast.clusters.embedded.layout import Folders, Node
+from holdfast.clusters.embedded.podman import Container, Podman
+from holdfast.clusters.node_faults import ContainerNodeFaults
 
 NODE = Node(3)
 HERE_PID = 1  # a process that lives wherever this runs
@@ -78,8 +78,8 @@ def world(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> dict[str, Any]:
     monkeypatch.setattr(nodes, "give_weight", lambda: None)
     monkeypatch.setattr(Podman, "__call__", lambda _, *words, **__: seen["done"].append(words[0]))
     found = Container(NODE.name, "running", HERE_PID)
-    monkeypatch.setattr(nodes.Machines, "running", lambda _: [NODE] if seen["runs"] else [])
-    monkeypatch.setattr(nodes.Machines, "container", lambda *_: found)
+    monkeypatch.setattr(nodes.NodeContainers, "running", lambda _: [NODE] if seen["runs"] else [])
+    monkeypatch.setattr(nodes.NodeContainers, "container", lambda *_: found)
     monkeypatch.setattr(network, "is_attached", lambda *_: seen["attached"])
     monkeypatch.setattr(network, "attach", lambda *_: seen["done"].append("attach"))
     return seen
@@ -93,7 +93,7 @@ def test_a_machine_is_started_up_to_its_network(
     world: dict[str, Any], tmp_path: Path, runs: bool, attached: bool, done: list[str]
 ) -> None:
     world |= {"runs": runs, "attached": attached}
-    nodes.Machines(Folders(tmp_path, tmp_path), tmp_path, tmp_path / "kube", [NODE]).start([NODE])
+    nodes.NodeContainers(Folders(tmp_path, tmp_path), tmp_path, tmp_path / "kube", [NODE]).start([NODE])
     assert world["done"] == done
 
 

@@ -7,17 +7,17 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support import lifecycle, provision
-from support.errors import ExitCode, Refusal
-from support.platforms import bring_up, optional, systems
-from support.platforms.embedded import go, programs, system_images
-from support.platforms.embedded.layout import Folders
-from support.platforms.systems import SETUPS, System
-from support.profiles import load_profile
-from support.progress import Steps
-from support.running.needs import Needs
-from support.running.subjects import Subject
-from support.running.tags import find
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.clusters import bring_up, optional, systems
+from holdfast.clusters.embedded import go, programs, system_images
+from holdfast.clusters.embedded.layout import Folders
+from holdfast.clusters.systems import SETUPS, System
+from holdfast.profiles import load_profile
+from holdfast.runner import lifecycle, provision
+from holdfast.runner.needs import Needs
+from holdfast.runner.subjects import Subject
+from holdfast.runner.tags import find
 from support.tests import pins
 
 REFUSED = "github.com/tsenart/vegeta/v12"

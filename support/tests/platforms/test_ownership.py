@@ -4,13 +4,13 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.platforms import delivery, kubectl, systems
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.systems import LABEL, SETUPS, System
-from support.profiles import load_profile
-from support.progress import Steps
-from support.running import run
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.clusters import delivery, kubectl, systems
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.systems import LABEL, SETUPS, System
+from holdfast.profiles import load_profile
+from holdfast.runner import run
 from support.tests.platforms.test_delivery import FakeKubectl
 
 PATRONI = System("patroni", SETUPS)
@@ -27,14 +27,14 @@ def asked(monkeypatch):
 
 
 def test_a_users_database_is_neither_put_to_sleep_nor_removed(asked):
-    delivery.put_to_sleep([PATRONI], EmbeddedPlatform(), Steps())
-    delivery.remove(PATRONI, EmbeddedPlatform())
+    delivery.put_to_sleep([PATRONI], EmbeddedProvider(), Steps())
+    delivery.remove(PATRONI, EmbeddedProvider())
     assert asked.asked
 
 
 def test_nothing_is_delivered_into_a_users_namespace(asked):
     with pytest.raises(Refusal, match="was not made by holdfast") as refused:
-        delivery.deliver(PATRONI, EmbeddedPlatform(), Steps())
+        delivery.deliver(PATRONI, EmbeddedProvider(), Steps())
     assert refused.value.exit_code == ExitCode.IN_THE_WAY
 
 
@@ -42,7 +42,7 @@ def test_a_namespace_is_not_removed_with_a_guest_in_it(asked):
     asked.namespace["labels"] = {LABEL: PATRONI.name}
     asked.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
     with pytest.raises(Refusal, match=r"did not deliver: orders\."):
-        delivery.remove(PATRONI, EmbeddedPlatform())
+        delivery.remove(PATRONI, EmbeddedProvider())
 
 
 @pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])

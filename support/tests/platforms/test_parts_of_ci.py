@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from support.platforms import systems
+from holdfast.clusters import systems
 from support.tests.parts import GENERAL, SYSTEMS, part_of
 
 
@@ -13,9 +13,16 @@ from support.tests.parts import GENERAL, SYSTEMS, part_of
     [
         ({}, GENERAL),
         ({"features/svetu/selling/a.feature": 1, "features/README.md": 90}, "svetu"),
-        ({"steps/bud_stack_steps.py": 4, "support/reference/bud_stack/a.py": 4, "support/world.py": 6}, "bud-stack"),
-        ({"support/profiles/hello-dd.yaml": 4, "support/world.py": 6}, GENERAL),
-        ({"support/systems/jewelry_shop/a.py": 4, "reports/example.png": "-"}, GENERAL),
+        (
+            {
+                "steps/bud_stack_steps.py": 4,
+                "support/holdfast_examples/bud_stack/a.py": 4,
+                "support/holdfast/scenario/world.py": 6,
+            },
+            "bud-stack",
+        ),
+        ({"support/holdfast_examples/hello_dd/profile.yaml": 4, "support/holdfast/scenario/world.py": 6}, GENERAL),
+        ({"support/holdfast_examples/jewelry_shop/binding/a.py": 4, "reports/example.png": "-"}, GENERAL),
     ],
 )
 def test_the_part_with_the_most_changed_lines_is_chosen(changed: dict[str, object], part: str) -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from support.platforms.commands import CommandFailed
+from holdfast.clusters.commands import CommandFailed
 from support.tests import pins
 
 

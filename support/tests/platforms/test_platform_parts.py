@@ -11,14 +11,14 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.platforms import by_name, commands
-from support.platforms.base import ImageArchive
-from support.platforms.commands import CommandFailed
-from support.platforms.embedded import cache, kubeadm, machine, network, readiness
-from support.platforms.embedded.cluster import Cluster
-from support.platforms.embedded.layout import Folders, Node
-from support.platforms.embedded.platform import EmbeddedPlatform
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import by_name, commands
+from holdfast.clusters.base import ImageArchive
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.embedded import cache, host, kubeadm, network, readiness
+from holdfast.clusters.embedded.cluster import Cluster
+from holdfast.clusters.embedded.layout import Folders, Node
+from holdfast.clusters.embedded.platform import EmbeddedProvider
 
 NOW = 1_760_000_000.0  # some moment of the wall clock
 STAMP = "2025-10-09T08:53:20Z"  # the same moment as the API writes it
@@ -55,15 +55,15 @@ def test_digest_sees_names_contents_and_order(tmp_path: Path) -> None:
 def test_who_is_not_root_is_told_so(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.geteuid", lambda: 1000)
     with pytest.raises(Refusal) as refused:
-        machine.require_root()
+        host.require_root()
     assert refused.value.exit_code == ExitCode.NOT_ROOT
     assert "sudo" in refused.value.remedy
 
 
 def test_a_full_disk_is_named_with_its_figures(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(machine, "free_gib", lambda _: 1.5)
+    monkeypatch.setattr(host, "free_gib", lambda _: 1.5)
     with pytest.raises(Refusal, match=r"12 GiB are needed .* 1\.5 GiB are free") as refused:
-        machine.require_disk(Folders(tmp_path / "cache", tmp_path / "state"), warm=False)
+        host.require_disk(Folders(tmp_path / "cache", tmp_path / "state"), warm=False)
     assert refused.value.exit_code == ExitCode.NO_DISK_SPACE
 
 
@@ -77,12 +77,12 @@ def test_a_network_in_the_way_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_limits_never_exceed_the_machines_own(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("resource.getrlimit", lambda _: (64, 4096))
-    assert machine.ulimits() == ["nofile=4096:4096", "nproc=4096:4096"]
+    assert host.ulimits() == ["nofile=4096:4096", "nproc=4096:4096"]
 
 
 def test_the_machines_share_what_the_host_has(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.cpu_count", lambda: 2)
-    monkeypatch.setattr(machine, "memory_gib", lambda: 24.0)
+    monkeypatch.setattr(host, "memory_gib", lambda: 24.0)
     memory = "16384Mi"  # 8 of the 24 GiB for each machine; of twice 2000 millicores 1260, and 220 more for the first
     assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "740m", "memory": memory}
     assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "520m", "memory": memory}}
@@ -211,7 +211,7 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
 
 
 def test_the_last_sign_of_a_cluster_is_what_etcd_wrote_last(tmp_path: Path) -> None:
-    platform = EmbeddedPlatform(Folders(tmp_path / "cache", tmp_path))
+    platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
     assert platform._last_sign() == pytest.approx(time.time(), abs=60)
     wal = platform.folders.node(Node(1)) / "etcd/member/wal"
     wal.mkdir(parents=True)

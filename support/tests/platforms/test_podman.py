@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from support.platforms.embedded.podman import Container
+from holdfast.clusters.embedded.podman import Container
 
 
 def test_a_process_that_runs_is_alive() -> None:

@@ -7,13 +7,13 @@ from subprocess import CompletedProcess
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.platforms import toolchain
-from support.platforms.commands import CommandFailed
-from support.platforms.embedded import go as golang
-from support.platforms.embedded import programs
-from support.platforms.embedded.layout import Folders
-from support.progress import Steps
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.clusters import toolchain
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.embedded import go as golang
+from holdfast.clusters.embedded import programs
+from holdfast.clusters.embedded.layout import Folders
 
 HANDLER = "module/internal/contour/handler.go"
 

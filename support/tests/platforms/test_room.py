@@ -7,9 +7,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.platforms import delivery
-from support.platforms.room import Room
-from support.platforms.systems import System
+from holdfast.clusters import delivery
+from holdfast.clusters.capacity import SystemScheduler
+from holdfast.clusters.systems import System
 from support.tests.acceptance.conftest import SYSTEMS
 
 SHOP, ROOMS = System("jewelry-shop"), System("two-rooms", SYSTEMS)
@@ -23,7 +23,7 @@ def test_systems_take_turns_and_all_are_awake_at_the_end(monkeypatch: pytest.Mon
 
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: note("sleep", of))
     monkeypatch.setattr(delivery, "wake", lambda of, *_: note("wake", of))
-    room = Room(MagicMock(), everybody=[SHOP, ROOMS])
+    room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
     room.give_back()
     assert done == [], "who has never been put to sleep is not looked at"
     for namespace in ("jewelry-shop", "jewelry-shop", "two-rooms"):

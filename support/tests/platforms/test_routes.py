@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.platforms import conda, toolchain
-from support.platforms.embedded import images, machine, platform_images, routes
-from support.platforms.embedded.compiled import Compiled
-from support.platforms.embedded.layout import Folders
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.embedded.prebuilt import Prebuilt
-from support.progress import Steps
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.clusters import conda, toolchain
+from holdfast.clusters.embedded import host, images, platform_images, routes
+from holdfast.clusters.embedded.compiled import Compiled
+from holdfast.clusters.embedded.layout import Folders
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.embedded.prebuilt import Prebuilt
 
 # Stands in for micromamba: makes the prefix that follows --prefix.
 CONDA = 'while [ "$1" != --prefix ]; do shift; done; /bin/mkdir -p "$2/bin"'
@@ -77,7 +77,7 @@ def test_a_cluster_keeps_its_route_whatever_is_wanted(folders, on_path, monkeypa
 def test_a_cluster_of_a_release_without_routes_is_a_compiled_one(folders):
     folders.state.mkdir()
     folders.cluster_file.write_text(json.dumps({"nodes": 3, "root": "/r", "made_of": "1", "complete": True}))
-    assert EmbeddedPlatform(folders).route.name == "compiled"
+    assert EmbeddedProvider(folders).route.name == "compiled"
 
 
 def test_an_unknown_route_is_refused(folders, monkeypatch):
@@ -90,9 +90,9 @@ def test_an_unknown_route_is_refused(folders, monkeypatch):
 @pytest.fixture
 def prepare(folders, monkeypatch):
     """Tries both routes; Debian's packages, Go and the images stand ready."""
-    monkeypatch.setattr(machine, "missing_packages", list)
+    monkeypatch.setattr(host, "missing_packages", list)
     monkeypatch.setattr(images, "base_archive", lambda *_: None)
-    monkeypatch.setattr(machine, "require_disk", lambda *_, **__: None)
+    monkeypatch.setattr(host, "require_disk", lambda *_, **__: None)
     monkeypatch.setattr(platform_images, "_archive", lambda *_: None)
     for step in ("download", "build"):
         monkeypatch.setattr(Compiled, step, lambda *_: None)

@@ -12,8 +12,8 @@ from cryptography.fernet import Fernet
 from cryptography.hazmat.primitives import serialization
 from cryptography.x509.verification import PolicyBuilder, Store, VerificationError
 
-from support.platforms import secret_values
-from support.platforms.secret_values import generated, missing
+from holdfast.clusters import secret_values
+from holdfast.clusters.secret_values import generated, missing
 
 KEYS: dict[str, Any] = {"inside": {"key": "rsa"}, "outside": {"key": {"public_of": "inside/key"}}}
 CERTIFICATES: dict[str, Any] = {

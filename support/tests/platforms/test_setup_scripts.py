@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from support.platforms.systems import SETUPS
+from holdfast.clusters.systems import SETUPS
 
 SCRIPT = SETUPS / "sentinel" / "manifests" / "redis.sh"
 LONGEST_S = 30.0  # seconds on a busy machine; less than one is usual

@@ -11,15 +11,15 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
-from support import cli
-from support.errors import ExitCode
-from support.platforms import choice, delivery, kubectl, manifests, systems
-from support.platforms.base import PlatformStatus
-from support.platforms.embedded import system_images
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.systems import ALL, LABEL, SETUPS, System
-from support.profiles import known_profiles, load_profile
-from support.progress import Steps
+from holdfast import cli
+from holdfast.base.errors import ExitCode
+from holdfast.base.progress import Steps
+from holdfast.clusters import choice, delivery, kubectl, manifests, systems
+from holdfast.clusters.base import ClusterStatus
+from holdfast.clusters.embedded import system_images
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.systems import ALL, LABEL, SETUPS, System
+from holdfast.profiles import known_profiles, load_profile
 
 SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda one: one.name)
 Object = dict[str, Any]
@@ -145,7 +145,7 @@ def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest
     monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
     monkeypatch.setattr(delivery, "archives", lambda wanted, *_: built.extend(wanted))
     monkeypatch.setattr(delivery, "deliver_all", lambda *_: None)
-    monkeypatch.setattr(EmbeddedPlatform, "up", lambda _, __, archives: archives())
+    monkeypatch.setattr(EmbeddedProvider, "up", lambda _, __, archives: archives())
     assert cli.main(["up", *words.split()]) == ExitCode.OK
     assert [one.name for one in built] == names.split()
 
@@ -154,7 +154,7 @@ def test_a_setup_is_removed_without_its_cluster(monkeypatch: pytest.MonkeyPatch,
     removed: list[System] = []
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
     monkeypatch.setattr(delivery, "remove", lambda one, _: removed.append(one))
-    monkeypatch.setattr(EmbeddedPlatform, "down", lambda *_, **__: pytest.fail("the cluster is to stay"))
+    monkeypatch.setattr(EmbeddedProvider, "down", lambda *_, **__: pytest.fail("the cluster is to stay"))
     assert cli.main(["down", "--with", "patroni"]) == ExitCode.OK
     assert removed == [System("patroni", SETUPS)]
 
@@ -163,10 +163,10 @@ def test_the_status_says_who_is_there_and_who_sleeps(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     where = MagicMock()
-    where.platform.status.return_value = PlatformStatus("embedded", running=True, summary="ready")
+    where.platform.status.return_value = ClusterStatus("embedded", running=True, summary="ready")
     sleeping = {"metadata": {"annotations": {delivery.AWAKE_SIZE: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
-    monkeypatch.setattr("support.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
+    monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
     monkeypatch.setattr(choice, "settle", lambda _: where)
     monkeypatch.setattr(systems, "delivered", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"})
     assert cli.main(["status"]) == ExitCode.OK
@@ -182,7 +182,7 @@ def test_setups_that_are_not_wanted_sleep(monkeypatch: pytest.MonkeyPatch) -> No
     monkeypatch.setattr(delivery, "deliver", lambda one, *_: done.append(f"deliver {one.name}"))
     monkeypatch.setattr(delivery._Delivery, "is_well", lambda _: False)
     patroni, others = System("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
-    delivery.deliver_all([System("jewelry-shop"), patroni], EmbeddedPlatform(), Steps())
+    delivery.deliver_all([System("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
     assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]
 
 
@@ -196,7 +196,7 @@ def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monke
         return json.dumps({"items": [operator]})
 
     monkeypatch.setattr(kubectl, "run", answer)
-    delivery.put_to_sleep([System("cnpg", SETUPS)], EmbeddedPlatform(), Steps())
+    delivery.put_to_sleep([System("cnpg", SETUPS)], EmbeddedProvider(), Steps())
     first, then = asked[-2:]
     assert "wait --for=delete pods operator --timeout" in first
     assert "delete pods --ignore-not-found orders-1 orders-2 orders-3" in then

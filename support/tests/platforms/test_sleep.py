@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from support.platforms import delivery
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.existing import ExistingPlatform
-from support.platforms.systems import LABEL
-from support.progress import Steps
+from holdfast.base.progress import Steps
+from holdfast.clusters import delivery
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.clusters.systems import LABEL
 from support.tests.platforms import test_delivery
 from support.tests.platforms.test_delivery import ROOMS, SHOP, FakeKubectl
 
@@ -32,7 +32,7 @@ def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
         _workload_of("attic", 0, **{delivery.AWAKE_SIZE: "3"}),
         _workload_of("guest", 1),
     ]
-    delivery.put_to_sleep([ROOMS], EmbeddedPlatform(), Steps())
+    delivery.put_to_sleep([ROOMS], EmbeddedProvider(), Steps())
     patches = [words for words in asked.asked if " patch " in words]
     assert len(patches) == 1, "who sleeps already keeps the size of before, and a guest is left alone"
     assert '{"annotations": {"holdfast.dev/awake-size": "2"}}, "spec": {"replicas": 0}}' in patches[0]
@@ -42,20 +42,20 @@ def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
 def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(delivery._Delivery, "wait", lambda one: asked.asked.append(f"(waited for {one.system.name})"))
     asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
-    delivery.wake([ROOMS], EmbeddedPlatform(), Steps())
+    delivery.wake([ROOMS], EmbeddedProvider(), Steps())
     patches = [words for words in asked.asked if " patch " in words]
     assert len(patches) == 1
     assert '{"annotations": {"holdfast.dev/awake-size": null}}, "spec": {"replicas": 2}}' in patches[0]
     assert asked.asked[-1] == "(waited for two-rooms)"
     asked.workloads = [_workload_of("hall", 2)]
-    delivery.wake([ROOMS], EmbeddedPlatform(), Steps())
+    delivery.wake([ROOMS], EmbeddedProvider(), Steps())
     assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
 
 
 def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
     monkeypatch.setattr(delivery._Delivery, "_parts", [])
-    one = delivery._Delivery(ROOMS, EmbeddedPlatform())
+    one = delivery._Delivery(ROOMS, EmbeddedProvider())
     assert (one.not_ready(), one.not_ready(awake=True)) == ([], ["hall is asleep"])
 
 
@@ -69,13 +69,13 @@ def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytes
     monkeypatch.setattr(delivery._Delivery, "as_delivered", look)
     monkeypatch.setattr(delivery._Delivery, "wait", lambda _: asked.asked.append("(waited)"))
     monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: [])
-    delivery.deliver(ROOMS, EmbeddedPlatform(), Steps())
+    delivery.deliver(ROOMS, EmbeddedProvider(), Steps())
     assert '"replicas": 2' in asked.asked[-3]
     assert asked.asked[-2:] == ["(looked)", "(waited)"]
 
 
 def test_on_a_platform_that_is_not_ours_nothing_is_put_to_sleep(asked: FakeKubectl) -> None:
     asked.workloads = [_workload_of("hall", 2)]
-    with delivery.only_awake(SHOP, ExistingPlatform([], ""), Steps()):
-        delivery.put_to_sleep([ROOMS], ExistingPlatform([], ""), Steps())
+    with delivery.only_awake(SHOP, ExistingProvider([], ""), Steps()):
+        delivery.put_to_sleep([ROOMS], ExistingProvider([], ""), Steps())
     assert asked.asked == []

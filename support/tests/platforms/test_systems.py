@@ -9,15 +9,15 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
-from support.errors import ExitCode, Refusal
-from support.platforms import delivery, systems
-from support.platforms.base import ImageArchive
-from support.platforms.embedded import images, programs, system_images
-from support.platforms.embedded.layout import Folders
-from support.platforms.embedded.platform import EmbeddedPlatform
-from support.platforms.systems import System
-from support.profiles import load_profile
-from support.progress import Steps
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.clusters import delivery, systems
+from holdfast.clusters.base import ImageArchive
+from holdfast.clusters.embedded import images, programs, system_images
+from holdfast.clusters.embedded.layout import Folders
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.clusters.systems import System
+from holdfast.profiles import load_profile
 from support.tests.acceptance.conftest import SYSTEMS
 
 
@@ -63,7 +63,7 @@ def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(images, "archive", built)
     shop = [System("jewelry-shop")]
-    found = delivery.archives(shop * 2, EmbeddedPlatform(), Steps())
+    found = delivery.archives(shop * 2, EmbeddedProvider(), Steps())
     assert [archive.family for archive in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
     assert system_images.archives(System("two-rooms", SYSTEMS).folder, Steps()) == []
 

@@ -8,10 +8,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.platforms.base import ImageArchive
-from support.platforms.commands import CommandFailed
-from support.platforms.embedded.cluster import Cluster
-from support.platforms.embedded.thin_archive import BLOBS, for_store
+from holdfast.clusters.base import ImageArchive
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.embedded.cluster import Cluster
+from holdfast.clusters.embedded.thin_archive import BLOBS, for_store
 
 TAGS = ["docker.io/a/shop:1", "docker.io/a/shop:blue"]
 

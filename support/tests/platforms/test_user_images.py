@@ -4,9 +4,9 @@ import tarfile
 
 import pytest
 
-from support import cli
-from support.errors import ExitCode
-from support.platforms.embedded import machine
+from holdfast import cli
+from holdfast.base.errors import ExitCode
+from holdfast.clusters.embedded import host
 
 
 @pytest.mark.parametrize(
@@ -20,7 +20,7 @@ from support.platforms.embedded import machine
 )
 def test_what_cannot_be_loaded_is_refused(mode, member, code, words, tmp_path, monkeypatch, capsys):
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path))
-    monkeypatch.setattr(machine, "require_root", lambda: None)
+    monkeypatch.setattr(host, "require_root", lambda: None)
     if mode:
         with tarfile.open(tmp_path / "site.tar", mode) as made:
             made.addfile(tarfile.TarInfo(member))

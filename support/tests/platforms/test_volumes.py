@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from support.platforms.embedded.volumes.provisioner import CLAIMS, NAME, VOLUMES, Provisioner, size_in_bytes
+from holdfast.clusters.embedded.volumes.provisioner import CLAIMS, NAME, VOLUMES, Provisioner, size_in_bytes
 
 
 def claim(uid, node="one", provisioner=NAME, size="64Mi"):

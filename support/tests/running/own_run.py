@@ -11,11 +11,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from support.errors import ExitCode
-from support.evidence import places
-from support.evidence.verdict import Verdict, judge, read_results
-from support.running import conclusion
-from support.settings import new_run
+from holdfast.base.errors import ExitCode
+from holdfast.base.settings import new_run
+from holdfast.report import folders
+from holdfast.report.verdict import Verdict, judge, read_results
+from holdfast.runner import conclusion
 
 _SUMMARY = re.compile(r"^(\d+) scenarios? passed(.*)$", re.MULTILINE)
 _RED = ("failed", "error", "hook_error", "cleanup_error")
@@ -51,8 +51,8 @@ class OwnRun:
 
 def run(home: Path, project: Path, selection: Sequence[str], promises: Mapping[str, str], written: int = 0) -> OwnRun:
     """A run of `project` over these promises, id -> folder; `written`: scenarios of each, 0: as its features say."""
-    folder = places.new_run_dir(new_run(), home)
-    environment = {**os.environ, places.RUN_DIR_VARIABLE: str(folder), "HOLDFAST_RUN": folder.name.split("-")[1]}
+    folder = folders.new_run_dir(new_run(), home)
+    environment = {**os.environ, folders.RUN_DIR_VARIABLE: str(folder), "HOLDFAST_RUN": folder.name.split("-")[1]}
     command = [sys.executable, "-m", "behave", *selection]
     ended = subprocess.run(
         command, cwd=project, env=environment, capture_output=True, text=True, timeout=_WITHIN_S, check=False

@@ -10,13 +10,13 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.evidence import places, report
-from support.evidence.verdict import read_results
-from support.paths import project_dir
-from support.platforms.existing import EXISTING
-from support.running import again
-from support.running import run as command
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import project_dir
+from holdfast.clusters.existing import EXISTING
+from holdfast.report import folders, report
+from holdfast.report.verdict import read_results
+from holdfast.runner import rerun
+from holdfast.runner import run as command
 from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
 
 HOOKS = """
@@ -34,7 +34,7 @@ def after_scenario(context, scenario):
 STEPS = """
 import os
 from behave import given
-from support.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal
 @given("{what}")
 def given(context, what):
     if what == "luck":
@@ -63,7 +63,7 @@ def home(tmp_path: Path) -> Path:
 
 def run(home: Path, luck: str, set_up: str = "as before", runner: str = ALONE) -> Ran:
     """A run that continues the last one, if there was any."""
-    words = again.ARGUMENTS if (home / "results").exists() else ()
+    words = rerun.ARGUMENTS if (home / "results").exists() else ()
     return behave(home, home, runner, *words, "features", LUCK=luck, SET_UP=set_up)
 
 
@@ -105,16 +105,16 @@ def test_a_run_that_was_stopped_or_refused_says_nothing_of_the_next(home: Path, 
 
 
 def test_the_last_run_is_looked_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(places, "project_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "project_dir", lambda: tmp_path)
     results = tmp_path / "reports/runs/one/results"
     results.mkdir(parents=True)
     told = {"name": "a", "status": "passed", "historyId": "a", "labels": [{"name": "epic", "value": "postgres"}]}
     (results / "1-result.json").write_text(json.dumps(told))
     with pytest.raises(Refusal, match=r"Nothing was red in the last run \(one\)") as refused:
-        again.last_run()
+        rerun.last_run()
     assert refused.value.exit_code == ExitCode.NOTHING_RUN
     (results / "1-result.json").write_text(json.dumps(told | {"status": "failed"}))
-    assert again.last_run() == (results.parent, {"postgres"})
+    assert rerun.last_run() == (results.parent, {"postgres"})
 
 
 def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_ended(
@@ -126,13 +126,13 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
     (home / "features/a.feature").rename(home / "features/postgres/a.feature").write_text(f"@PG-101{FEATURE}")
 
     def at_home(words: list[str], environment: dict[str, str]) -> int:
-        return behave(home, Path(environment[places.RUN_DIR_VARIABLE]), ALONE, *words, "features", **variables).code
+        return behave(home, Path(environment[folders.RUN_DIR_VARIABLE]), ALONE, *words, "features", **variables).code
 
     def test(name: str, *, failed: bool) -> int:
         monkeypatch.setenv("HOLDFAST_RUN", name)
         return command.test([], nodes=1, jobs=1, seed=None, notify="chat", failed=failed, in_cluster=False)
 
-    monkeypatch.setattr(places, "project_dir", lambda: home)
+    monkeypatch.setattr(folders, "project_dir", lambda: home)
     monkeypatch.setattr(command, "choice", MagicMock(settle=lambda _: where, settle_profiles=lambda _: {}))
     monkeypatch.setattr(command, "bring_up", MagicMock())
     monkeypatch.setattr(command, "behave", at_home)

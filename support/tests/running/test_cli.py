@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from support import cli
-from support.errors import ExitCode, Refusal
-from support.platforms import choice
+from holdfast import cli
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import choice
 
 
 def test_a_refusal_is_one_line_with_its_own_exit_code(

@@ -14,7 +14,7 @@ import pytest
 from support.tests.controls.table import CONTROLS
 
 HOME = Path(__file__).parents[1] / "controls"
-FORMATTER = "support.evidence.formatter:HoldfastFormatter"
+FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
 NEVER_FEWER = 202  # controls when this was written; the number may only grow
 
 

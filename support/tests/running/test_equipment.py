@@ -10,24 +10,24 @@ from typing import Any
 import pytest
 import yaml
 
-from support.cleaning import CleanUps
-from support.cluster.errors import ApiError, Unreachable
-from support.equipment import install_observer, source_of_pods
-from support.errors import Refusal
-from support.faults import janitor
-from support.in_cluster import job
-from support.limits import Limits
-from support.observers import install, observer
-from support.observers.install import NAMESPACE, NotInstalled
-from support.observers.strangers import Strangers, remove_left
-from support.profiles import Profile, load_profile
-from support.profiles.observer import Source
-from support.running.rights import rights_of
-from support.suite import Lazy
+from holdfast.base.cleaning import CleanUps
+from holdfast.base.errors import Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Unknown
+from holdfast.faults import janitor
+from holdfast.kube.errors import ApiError, Unreachable
+from holdfast.observer import install, observer
+from holdfast.observer.install import NAMESPACE, NotInstalled
+from holdfast.observer.probe_pods import ProbePods, remove_left
+from holdfast.profiles import Profile, load_profile
+from holdfast.profiles.observer import Source
+from holdfast.runner.equipment import install_observer, source_of_pods
+from holdfast.runner.in_cluster import job
+from holdfast.runner.rbac import rights_of
+from holdfast.scenario.suite import Lazy
 from support.tests.controls.control import fake
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.faults_fakes import FakeCluster
-from support.waiting import Unknown
 
 REFUSED = 'pods "observer-x" is forbidden: violates PodSecurity "restricted:latest"'
 
@@ -79,7 +79,7 @@ def test_the_report_names_machines_without_an_observer(
     monkeypatch: pytest.MonkeyPatch, well: bool, remarks: list[tuple[str, str]]
 ) -> None:
     attached: list[tuple[str, ...]] = []
-    monkeypatch.setattr("support.equipment.attach_text", lambda *told: attached.append(told))
+    monkeypatch.setattr("holdfast.runner.equipment.attach_text", lambda *told: attached.append(told))
     machines = {"a": True, "b": well}
     install_observer(installed(machines, machines).cluster(), Source(), Limits(), "run")
     assert attached == remarks
@@ -202,7 +202,7 @@ def test_a_stranger_gets_its_image_in_any_namespace_and_leaves_no_secret(namespa
     key = {"type": "kubernetes.io/dockerconfigjson", "data": {".dockerconfigjson": "e30="}}
     cluster.put("secrets", {"metadata": {"name": "key"}, **key}, NAMESPACE)
     before = set(cluster.objects)
-    strangers = Strangers(cluster.as_cluster(), "run", clean_ups.add, source)
+    strangers = ProbePods(cluster.as_cluster(), "run", clean_ups.add, source)
     one = strangers.add("a stranger", namespace, "plain")
     (named,) = cluster.get("pods", one.name, namespace)["spec"]["imagePullSecrets"]
     assert key.items() <= cluster.get("secrets", named["name"], namespace).items()
@@ -215,7 +215,7 @@ def test_a_stranger_gets_its_image_in_any_namespace_and_leaves_no_secret(namespa
 
 def test_strangers_are_removed_by_another_run_only_when_their_own_cannot_need_them() -> None:
     cluster = FakeCluster()
-    old, new = (Strangers(cluster.as_cluster(), run, CleanUps().add, Source()).namespace() for run in ("old", "new"))
+    old, new = (ProbePods(cluster.as_cluster(), run, CleanUps().add, Source()).namespace() for run in ("old", "new"))
     cluster.objects["namespaces", None, new]["metadata"]["creationTimestamp"] = cluster.now().isoformat()
     cluster.put("namespaces", {"metadata": {"name": "shop"}})
     assert remove_left(cluster.as_cluster()) == [f"{old} (run old): removed with its pods"]

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from hamcrest import equal_to
 
-from support.expect import expect
-from support.waiting import Broken
+from holdfast.base.expect import expect
+from holdfast.base.waiting import Broken
 
 
 def test_a_kept_promise_says_nothing() -> None:

@@ -6,8 +6,8 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from support.discovery.discover import discover
-from support.profiles import load_profile
+from holdfast.discovery.discover import discover
+from holdfast.profiles import load_profile
 from support.tests.acceptance import first_report
 from support.tests.discovery import arrangements
 

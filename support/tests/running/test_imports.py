@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator
 
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
 
 # From below to above. Who is in none of them, such as `lifecycle`, may know everybody.
 _LAYERS = (

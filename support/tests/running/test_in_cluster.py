@@ -15,16 +15,16 @@ from unittest.mock import MagicMock
 import pytest
 from hamcrest import equal_to
 
-from support.in_cluster import agent, archives, run
-from support.in_cluster.job import Job
-from support.paths import cache_dir, project_dir
-from support.platforms import load_generator
-from support.progress import Steps
+from holdfast.base.paths import cache_dir, project_dir
+from holdfast.base.progress import Steps
+from holdfast.base.waiting import eventually
+from holdfast.clusters import load_generator
+from holdfast.runner.in_cluster import agent, archives, run
+from holdfast.runner.in_cluster.job import Job
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
 from support.tests.running.test_again import FEATURE, STEPS
 from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
-from support.waiting import eventually
 
 Pod = subprocess.Popen[bytes]
 _WITHIN_S = 20.0  # seconds for Python to start or end on a busy machine

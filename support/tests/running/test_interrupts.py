@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from support import interrupts
+from holdfast.base import interrupts
 
 
 @pytest.fixture(autouse=True)

@@ -7,10 +7,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support import lifecycle
-from support.components.fault_injection import Injector, after_a_loss
-from support.waiting import Unknown
-from support.world import World
+from holdfast.base.waiting import Unknown
+from holdfast.runner import lifecycle
+from holdfast.scenario.fault_injection import Injector, after_a_loss
+from holdfast.scenario.world import World
 
 
 def broken() -> None:

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from support.errors import ExitCode
+from holdfast.base.errors import ExitCode
 from support.tests.running import own_run
 from support.tests.running.own_run import OwnRun
 
 SAMPLE = Path(__file__).parents[1] / "sample"  # ends in every possible way, over no platform at all
 # What the project's own settings say for its features; the sample has no settings. Named twice, all is written twice.
-FORMATS = ("-f", "support.evidence.formatter:HoldfastFormatter", "-o", "unused", "-f", "plain", "-o", "-")
+FORMATS = ("-f", "holdfast.report.formatter:HoldfastFormatter", "-o", "unused", "-f", "plain", "-o", "-")
 PROMISES = dict.fromkeys(["JS-101", "JS-102", "JS-103", "JS-104", "JS-201", "JS-202"], "suite")  # none checks the last
 
 

@@ -19,17 +19,17 @@ from xml.etree import ElementTree
 import pytest
 from behave.parser import parse_feature
 
-from support import lifecycle
-from support.errors import ExitCode, Refusal
-from support.running.order import harm_of, narrowed, order_of, seed_from
-from support.running.worker import Console
-from support.systems.jewelry_shop.shops import Naming
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.runner import lifecycle
+from holdfast.runner.order import harm_of, narrowed, order_of, seed_from
+from holdfast.runner.worker import Console
+from holdfast_examples.jewelry_shop.binding.shops import Naming
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 PLAIN = "behave.runner:Runner"
-ALONE = "support.running.runner:HoldfastRunner"
-PARALLEL = "support.running.parallel:ParallelRunner"
-FORMATTER = "support.evidence.formatter:HoldfastFormatter"
+ALONE = "holdfast.runner.runner:HoldfastRunner"
+PARALLEL = "holdfast.runner.parallel:ParallelRunner"
+FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
 
 
 class Ran:
@@ -101,7 +101,7 @@ def test_what_one_scenario_prints_stays_together(both: tuple[Ran, Ran, Path, Pat
 
 ENVIRONMENT = """
 import os, signal, time
-from support.errors import Refusal, ExitCode
+from holdfast.base.errors import Refusal, ExitCode
 def before_all(context):
     if os.environ.get("REFUSE"):
         os.write(2, b"There is no cluster.\\n")
@@ -122,7 +122,7 @@ def after_all(context):
 STEPS = """
 import os, signal, time
 from behave import given
-from support.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal
 @given("all is well")
 def well(context): pass
 @given("the process dies")

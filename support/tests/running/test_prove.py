@@ -10,14 +10,14 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support import locks
-from support.cli import main
-from support.errors import Refusal
-from support.evidence import places
-from support.platforms import bring_up, choice, delivery
-from support.platforms.sabotage import Sabotage
-from support.running import prove, run
-from support.running.prove import Outcome, judge, judge_harmless, outcomes, runs, variants
+from holdfast.base import locks
+from holdfast.base.errors import Refusal
+from holdfast.cli import main
+from holdfast.clusters import bring_up, choice, delivery
+from holdfast.clusters.sabotage import Sabotage
+from holdfast.report import folders
+from holdfast.runner import prove, run
+from holdfast.runner.prove import Outcome, judge, judge_harmless, outcomes, runs, variants
 from support.tests.acceptance.conftest import SYSTEMS
 
 BROKEN = Sabotage("JS-S-99", "stock is kept", "live", ["JS-206"], "stock unchanged after a confirmed sale")
@@ -118,7 +118,7 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     monkeypatch.setattr(bring_up, "add", lambda names, *_: found.extend(f"add {name}" for name in names))
     monkeypatch.setattr(choice, "settle", MagicMock())
     monkeypatch.setattr(locks, "cluster_for", lambda *_: nullcontext())
-    monkeypatch.setattr(places, "new_run_dir", lambda _: tmp_path)
+    monkeypatch.setattr(folders, "new_run_dir", lambda _: tmp_path)
     monkeypatch.setattr(prove, "keep_proof", lambda *proof: found.append(f"proof {proof}"))
 
     def behave(arguments: list[str], environment: dict[str, str]) -> int:

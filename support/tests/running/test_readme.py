@@ -14,28 +14,29 @@ import pytest
 import yaml
 from behave.configuration import setup_parser
 
-from support import cli
-from support.components.incident import BACK
-from support.errors import ExitCode
-from support.feature_files import features_of
-from support.observers.attempts import Lateness
-from support.observers.downtime import Downtime
-from support.observers.verdicts import NEEDED, Evidence, judge
-from support.paths import project_dir
-from support.platforms import systems
-from support.profiles import load_profile, reference
-from support.running.lint import check_features
-from support.running.tags import refuse_unknown_tags
+from holdfast import cli
+from holdfast.base.errors import ExitCode
+from holdfast.base.feature_files import features_of
+from holdfast.base.paths import project_dir
+from holdfast.clusters import systems
+from holdfast.observer.attempts import Lateness
+from holdfast.observer.downtime import Downtime
+from holdfast.observer.verdicts import NEEDED, Evidence, judge
+from holdfast.profiles import load_profile, reference
+from holdfast.runner.lint import check_features
+from holdfast.runner.tags import refuse_unknown_tags
+from holdfast.scenario.incident import BACK
 
 ROOT = project_dir()
 FIRST, MAP, KEYS, MACHINERY = (
-    ROOT / folder / "README.md" for folder in (".", "features", "support/profiles", "support")
+    ROOT / page
+    for page in ("README.md", "features/README.md", "support/docs/profiles.md", "support/docs/architecture.md")
 )
 ALL = [FIRST, MAP, KEYS, MACHINERY, *sorted((ROOT / "support" / "docs").glob("*.md"))]
 # A file of steps that knows all sentences of the project, for scenarios that lie elsewhere.
 SENTENCES = f"""
 from behave.runner_util import load_step_modules
-from support.running import vocabulary
+from holdfast.runner import vocabulary
 vocabulary.register()
 load_step_modules([{str(ROOT / "steps")!r}])
 """
@@ -124,7 +125,7 @@ def test_every_command_of_the_program_is_shown() -> None:
 
 
 def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
-    shop = yaml.safe_load((ROOT / "support/profiles/jewelry-shop.yaml").read_text())
+    shop = yaml.safe_load((ROOT / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text())
     shown: list[Mapping[str, Any]] = [yaml.safe_load(text) for text in blocks(KEYS, "yaml")]
     assert shown
     for one in shown:
@@ -135,11 +136,11 @@ def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
 
 def test_every_key_of_a_profile_is_explained_as_the_model_has_it() -> None:
     text = KEYS.read_text()
-    assert text == reference.renewed(text), "python -m support.profiles.reference writes it anew"
+    assert text == reference.renewed(text), "python -m holdfast.profiles.reference writes it anew"
 
 
 def test_the_table_of_the_ledger_is_the_one_that_the_reference_system_makes() -> None:
-    made = (ROOT / "support/reference/jewelry_shop/app/shop/migrate.py").read_text()
+    made = (ROOT / "support/holdfast_examples/jewelry_shop/app/shop/migrate.py").read_text()
     columns = [re.search(r"probe\.ledger \((.*?)\n\s*\);", text, re.DOTALL) for text in (made, KEYS.read_text())]
     assert all(columns)
     assert len({" ".join(found[1].split()) for found in columns if found}) == 1

@@ -9,22 +9,22 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
-from support.cluster.kinds import kind_of
-from support.cluster.rights import Right
-from support.errors import ExitCode, Refusal
-from support.faults import guards, janitor
-from support.faults.base import Fault
-from support.faults.crashes import PodsKilled, ProcessesKilled
-from support.faults.load import Rush
-from support.faults.machines import ClusterPowerOff, NodePowerOff
-from support.faults.pods import PodDeleted, PodsEvicted
-from support.faults.policies import PartsCutOff
-from support.faults.processes import Place, ProcessesFrozen
-from support.faults.releases import Released
-from support.faults.scripts import DATABASE_MEMBER, Processes
-from support.faults.sizes import SizeSet
-from support.profiles import Profile, load_profile
-from support.running import rights
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.faults import guards, janitor
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.load import Rush
+from holdfast.faults.nodes import ClusterPowerOff, NodePowerOff
+from holdfast.faults.pods import PodDeleted, PodsEvicted
+from holdfast.faults.policies import PartsCutOff
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.releases import Released
+from holdfast.faults.scripts import DATABASE_MEMBER, Processes
+from holdfast.faults.sizes import SizeSet
+from holdfast.kube.kinds import kind_of
+from holdfast.kube.rbac import Permission
+from holdfast.profiles import Profile, load_profile
+from holdfast.runner import rbac
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 
@@ -68,52 +68,52 @@ def api() -> FakeApi:
 
 
 def test_what_a_run_needs_follows_from_its_scenarios() -> None:
-    assert rights.uses_of([]) == ["look"]
-    assert rights.uses_of([{"smoke"}, {"JS-901"}]) == ["look"]
-    assert rights.uses_of([{"destructive", "needs.node_power"}, {"disruptive"}]) == ["look", "faults", "machines"]
-    assert rights.uses_of([{"needs.network_policies"}]) == ["look", "fences"]
-    assert rights.uses_of([{"needs.network_policies"}, {"disruptive"}], absent=["fences"]) == ["look", "faults"]
+    assert rbac.uses_of([]) == ["look"]
+    assert rbac.uses_of([{"smoke"}, {"JS-901"}]) == ["look"]
+    assert rbac.uses_of([{"destructive", "needs.node_power"}, {"disruptive"}]) == ["look", "faults", "machines"]
+    assert rbac.uses_of([{"needs.network_policies"}]) == ["look", "fences"]
+    assert rbac.uses_of([{"needs.network_policies"}, {"disruptive"}], absent=["fences"]) == ["look", "faults"]
 
 
 def test_nobody_needs_more_than_he_uses() -> None:
-    reading = {right.verb for right in rights.rights_of(PROFILE, ["look"]) if right.namespace == SYSTEM}
+    reading = {right.verb for right in rbac.rights_of(PROFILE, ["look"]) if right.namespace == SYSTEM}
     assert reading == {"get", "list", "create", "delete"}
-    changed = {right.kind for right in rights.rights_of(PROFILE, ["look"]) if right.verb in ("create", "delete")}
+    changed = {right.kind for right in rbac.rights_of(PROFILE, ["look"]) if right.verb in ("create", "delete")}
     assert changed == {"pods", "configmaps", "daemonsets"}, "of the system: a command, and the pod that is never run"
-    assert Right("patch", "deployments", SYSTEM) not in rights.rights_of(PROFILE, ["look", "fences"])
+    assert Permission("patch", "deployments", SYSTEM) not in rbac.rights_of(PROFILE, ["look", "fences"])
 
 
 def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota_needs() -> None:
     database = {"orders": {"statefulset": "orders", "account": {"secret": "orders/password"}}}
     small = {"promises": ["postgres"], "cluster": {"namespace": SYSTEM}, "postgres": database}
-    asked = set(map(str, rights.rights_of(Profile.model_validate(small), ["look"])))
-    whole = set(map(str, rights.rights_of(PROFILE, ["look"])))
+    asked = set(map(str, rbac.rights_of(Profile.model_validate(small), ["look"])))
+    whole = set(map(str, rbac.rights_of(PROFILE, ["look"])))
     spared = ("list ingresses", "list resourcequotas", "list limitranges", "create pods", "delete pods")
     assert {f"{right} in {SYSTEM}" for right in spared} <= whole - asked
     assert asked < whole
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    of_the_shop = [use for use in rights.uses() if use not in ("clusters", "crashes", "causes")]
-    assert rights.uses_promised(PROFILE) == of_the_shop
+    of_the_shop = [use for use in rbac.uses() if use not in ("clusters", "crashes", "causes")]
+    assert rbac.uses_promised(PROFILE) == of_the_shop
     models = load_profile("bud-stack")
-    assert rights.uses_promised(models) == ["look", "faults", "clusters"]
-    assert "clusters" not in rights.uses_promised(models.model_copy(update={"own": {}})), "nobody may make any there"
-    assert rights.uses_promised(PROFILE.model_copy(update={"promises": ["nothing-yet"]})) == ["look"]
-    elsewhere = rights.uses_promised(PROFILE, machines=False)
+    assert rbac.uses_promised(models) == ["look", "faults", "clusters"]
+    assert "clusters" not in rbac.uses_promised(models.model_copy(update={"own": {}})), "nobody may make any there"
+    assert rbac.uses_promised(PROFILE.model_copy(update={"promises": ["nothing-yet"]})) == ["look"]
+    elsewhere = rbac.uses_promised(PROFILE, machines=False)
     assert elsewhere == [use for use in of_the_shop if use != "machines"], "nobody cuts the power of their machines"
 
 
 def test_the_right_to_crash_is_printed_with_the_faults_and_never_demanded() -> None:
     grant = (SYSTEM, "", "pods/ephemeralcontainers", "patch", "")
-    assert grant in set(granted(rights.manifest([(PROFILE, ["look", "faults"])])))
-    assert grant not in set(granted(rights.manifest([(PROFILE, ["look"])])))
-    assert "crashes" not in rights.uses_of([{"disruptive", "destructive"}])
+    assert grant in set(granted(rbac.manifest([(PROFILE, ["look", "faults"])])))
+    assert grant not in set(granted(rbac.manifest([(PROFILE, ["look"])])))
+    assert "crashes" not in rbac.uses_of([{"disruptive", "destructive"}])
 
 
 def test_no_line_of_the_table_is_overruled_by_a_later_one() -> None:
     """YAML takes the last of two equal keys without a word."""
-    whole: Any = yaml.compose(rights._TABLE.read_text())
+    whole: Any = yaml.compose(rbac._TABLE.read_text())
     mappings = [whole, *(use for _, use in whole.value), *(place for _, use in whole.value for _, place in use.value)]
     for mapping in mappings:
         keys = [key.value for key, _ in mapping.value]
@@ -122,17 +122,17 @@ def test_no_line_of_the_table_is_overruled_by_a_later_one() -> None:
 
 def test_the_roles_give_exactly_what_is_asked_for() -> None:
     asked = set()
-    for right in rights.rights_of(PROFILE, rights.uses()):
+    for right in rbac.rights_of(PROFILE, rbac.uses()):
         known = kind_of(right.kind)
         resource = f"{known.plural}/{right.subresource}" if right.subresource else known.plural
         asked.add((right.namespace, known.group, resource, right.verb, right.name))
-    assert set(granted(rights.manifest([(PROFILE, rights.uses())]))) == asked
+    assert set(granted(rbac.manifest([(PROFILE, rbac.uses())]))) == asked
     assert not any("*" in str(one) for one in asked), "no rule for everything"
 
 
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: type(fault).__name__)
 def test_what_a_fault_needs_was_asked_for_at_the_start(fault: Fault) -> None:
-    asked = rights.rights_of(PROFILE, ["look", "faults"])
+    asked = rbac.rights_of(PROFILE, ["look", "faults"])
     assert {*guards._BOOKKEEPING, *fault.rights()} <= set(asked)
 
 
@@ -142,31 +142,31 @@ def test_the_suite_may_whatever_it_gives_the_janitor(machines: bool) -> None:
     bodies = [*janitor._role(SYSTEM), *(janitor._looking_at_machines() if machines else [])]
     bodies += list(yaml.safe_load_all(janitor.WORKLOAD.manifest.read_text()))
     given = set(granted(yaml.safe_dump_all(bodies)))
-    own = set(granted(rights.manifest([(PROFILE, ["look", "faults", *(["machines"] if machines else [])])])))
+    own = set(granted(rbac.manifest([(PROFILE, ["look", "faults", *(["machines"] if machines else [])])])))
     assert given
     assert given <= own
 
 
 def test_nothing_is_asked_of_an_entrance_whose_address_is_known() -> None:
     site = PROFILE.site.model_copy(update={"address": "192.0.2.1"})
-    told = rights.rights_of(PROFILE.model_copy(update={"web": {"shop": site}}), ["look"])
+    told = rbac.rights_of(PROFILE.model_copy(update={"web": {"shop": site}}), ["look"])
     assert {right.namespace for right in told} == {None, SYSTEM, OWN}
-    assert "projectcontour" in {right.namespace for right in rights.rights_of(PROFILE, ["look"])}
+    assert "projectcontour" in {right.namespace for right in rbac.rights_of(PROFILE, ["look"])}
 
 
 def test_the_roles_go_to_an_account_of_their_own_or_to_somebody() -> None:
-    bodies = list(yaml.safe_load_all(rights.manifest([(PROFILE, ["look"])])))
+    bodies = list(yaml.safe_load_all(rbac.manifest([(PROFILE, ["look"])])))
     assert [body["kind"] for body in bodies[:2]] == ["Namespace", "ServiceAccount"]
     given = [body["subjects"][0] for body in bodies if "subjects" in body]
     assert given
     assert all(one == {"kind": "ServiceAccount", "name": "suite", "namespace": OWN} for one in given)
-    bodies = list(yaml.safe_load_all(rights.manifest([(PROFILE, ["look"])], "carol")))
+    bodies = list(yaml.safe_load_all(rbac.manifest([(PROFILE, ["look"])], "carol")))
     assert "ServiceAccount" not in {body["kind"] for body in bodies}
     assert {body["subjects"][0]["name"] for body in bodies if "subjects" in body} == {"carol"}
 
 
 def test_who_holds_them_all_is_let_in(api: FakeApi) -> None:
-    rights.demand(api.cluster(), PROFILE, rights.uses())
+    rbac.demand(api.cluster(), PROFILE, rbac.uses())
     assert api.mutating == []
 
 
@@ -185,7 +185,7 @@ def test_a_missing_right_is_one_sentence_before_the_run(
 ) -> None:
     api.forbidden.add(forbidden)
     with pytest.raises(Refusal) as refused:
-        rights.demand(api.cluster(), PROFILE, uses)
+        rbac.demand(api.cluster(), PROFILE, uses)
     assert words in str(refused.value)
     assert "holdfast rights" in str(refused.value)
     assert refused.value.exit_code == ExitCode.MISSING_RIGHT
@@ -194,17 +194,17 @@ def test_a_missing_right_is_one_sentence_before_the_run(
 
 def test_what_is_not_used_may_be_missing(api: FakeApi) -> None:
     api.forbidden |= {("patch", "deployments"), ("create", "pods/eviction"), ("create", "namespaces")}
-    rights.demand(api.cluster(), PROFILE, ["look"])
+    rbac.demand(api.cluster(), PROFILE, ["look"])
 
 
 def test_who_may_next_to_nothing_hears_a_few_and_how_many_more(api: FakeApi) -> None:
     api.trusted = False
     with pytest.raises(Refusal, match=r"may not get namespaces, .* and \d+ more\."):
-        rights.demand(api.cluster(), PROFILE, rights.uses())
+        rbac.demand(api.cluster(), PROFILE, rbac.uses())
 
 
 def test_an_administrator_is_asked_once() -> None:
     api = FakeApi()
-    rights.demand(api.cluster(), PROFILE, rights.uses())
+    rbac.demand(api.cluster(), PROFILE, rbac.uses())
     asked = [(one["verb"], one["group"], one["resource"], one["namespace"]) for one in api.reviews]
     assert asked == [("*", "*", "*", "")]

@@ -15,16 +15,16 @@ from behave.configuration import Configuration
 from behave.model_core import Status
 from behave.parser import parse_feature
 
-from support.catalogue import promises
-from support.errors import ExitCode, Refusal
-from support.feature_files import unreadable
-from support.paths import project_dir
-from support.running import tags
-from support.running.conclusion import scenarios_by_promise
-from support.running.guard import NothingRunGuard
-from support.running.lint import check_features
-from support.running.runner import TimedSummary
-from support.running.step_lint import check_steps
+from holdfast.base.catalogue import promises
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import unreadable
+from holdfast.base.paths import project_dir
+from holdfast.runner import tags
+from holdfast.runner.conclusion import scenarios_by_promise
+from holdfast.runner.guard import NothingRunGuard
+from holdfast.runner.lint import check_features
+from holdfast.runner.runner import TimedSummary
+from holdfast.runner.step_lint import check_steps
 
 GOOD = """
 @allure.label.owner:x
@@ -288,7 +288,7 @@ def test_a_run_that_judged_nothing_is_not_green(status: Status, capsys: pytest.C
 
 def test_the_summary_tells_how_long_the_whole_run_took(monkeypatch: pytest.MonkeyPatch) -> None:
     now = chain([100.0], repeat(175.0))
-    monkeypatch.setattr("support.running.runner.time", SimpleNamespace(monotonic=lambda: next(now)))
+    monkeypatch.setattr("holdfast.runner.runner.time", SimpleNamespace(monotonic=lambda: next(now)))
     summary = TimedSummary(Configuration([]))
     summary.stream = io.StringIO()
     summary.on_feature(parse_feature(GOOD))

@@ -6,7 +6,7 @@ from behave.matchers import ParseMatcher
 from behave.parser import parse_feature
 from behave.step_registry import StepRegistry
 
-from support.running.sentences import sharing
+from holdfast.runner.sentences import sharing
 
 FIRST = """
 Feature: One

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from support.errors import ExitCode, Refusal
-from support.limits import Limits
-from support.paths import project_dir
-from support.profiles import known_profiles, load_profile, model
-from support.settings import settings_from
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.paths import project_dir
+from holdfast.base.settings import settings_from
+from holdfast.profiles import known_profiles, load_profile, model
 
 
 def test_what_is_not_set_has_its_usual_value() -> None:

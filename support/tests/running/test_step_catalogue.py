@@ -7,12 +7,12 @@ import sys
 
 import pytest
 
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
 
 
 def told(*about: str) -> list[list[str]]:
     """The paragraphs of the answer, each with its lines; asked outside of the checkout."""
-    command = [sys.executable, "-m", "support.cli", "steps", *about]
+    command = [sys.executable, "-m", "holdfast.cli", "steps", *about]
     text = subprocess.run(command, cwd="/", capture_output=True, text=True, check=True).stdout
     return [entry.splitlines() for entry in text.strip().split("\n\n")]
 
@@ -44,7 +44,7 @@ def test_only_what_is_about_a_word_is_told() -> None:
 
 
 def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
-    command = [sys.executable, "-m", "support.cli", "steps", "--profile", "persys-cloud"]
+    command = [sys.executable, "-m", "holdfast.cli", "steps", "--profile", "persys-cloud"]
     told = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=True).stdout
     assert "Then it is refused because" in told  # which is said of every system
     assert "features/jewelry-shop/" not in told

@@ -16,14 +16,14 @@ from typing import Any
 import pytest
 from behave.parser import parse_feature
 
-from support.errors import ExitCode, Refusal
-from support.evidence.labels import full_name_of, history_id_of, labels_of
-from support.evidence.outcome import FAILED, PASSED, Outcome, explained
-from support.paths import project_dir
-from support.profiles import Profile, load_profile
-from support.running import agreed
-from support.running.order import order_of
-from support.running.subjects import Subject, for_every_subject, subject_of
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import project_dir
+from holdfast.profiles import Profile, load_profile
+from holdfast.report.labels import full_name_of, history_id_of, labels_of
+from holdfast.report.outcome import FAILED, PASSED, Outcome, explained
+from holdfast.runner import agreed_limits
+from holdfast.runner.order import order_of
+from holdfast.runner.subjects import Subject, for_every_subject, subject_of
 
 TEXT = """
 Feature: Failover
@@ -129,10 +129,10 @@ def test_limits_that_change_nothing_are_told_with_all_other_mistakes(tmp_path: P
 
 def test_a_known_defect_is_said_of_a_red_result_until_its_day_and_leaves_it_red() -> None:
     known = profile("promises: [x]\nexpected: {JS-503: {reason: Copies are late., until: 2026-06-30}}")
-    told = agreed.known_defects(known, {"JS-503", "smoke"}, date(2026, 6, 30))
+    told = agreed_limits.known_defects(known, {"JS-503", "smoke"}, date(2026, 6, 30))
     assert told == ["JS-503 is known to be broken, until 2026-06-30: Copies are late."]
-    assert agreed.known_defects(known, {"JS-503"}, date(2026, 7, 1)) == []
-    assert agreed.known_defects(known, {"JS-502"}, date(2026, 6, 1)) == []
+    assert agreed_limits.known_defects(known, {"JS-503"}, date(2026, 7, 1)) == []
+    assert agreed_limits.known_defects(known, {"JS-502"}, date(2026, 6, 1)) == []
     red = explained(Outcome(FAILED, "A sale is missing.\nLast seen: x"), [], told)
     assert red.status == FAILED
     assert red.message.splitlines()[:2] == ["A sale is missing.", f"Known:     {told[0]}"]
@@ -157,8 +157,8 @@ def test_promises_that_do_not_exist_are_mistakes(tmp_path: Path, line: str, told
 
 
 HOOKS = """
-from support.lifecycle import for_whom as before_features
-from support.running.subjects import subject_of
+from holdfast.runner.lifecycle import for_whom as before_features
+from holdfast.runner.subjects import subject_of
 def before_scenario(context, scenario):
     subject = subject_of(scenario.feature)
     context.entry = subject.entry
@@ -194,7 +194,7 @@ def test_both_runners_run_every_subject_and_hide_no_red_one(tmp_path: Path, runn
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
     variables = {"KUBECONFIG": "kubeconfig", "HOLDFAST_PROFILE": "mine.yaml", "HOLDFAST_RUN_DIR": str(tmp_path / "run")}
-    words = [f"--runner=support.running.{runner}", "-f", "support.evidence.formatter:HoldfastFormatter", "-o", "unused"]
+    words = [f"--runner=holdfast.runner.{runner}", "-f", "holdfast.report.formatter:HoldfastFormatter", "-o", "unused"]
     ended = subprocess.run(
         [sys.executable, "-m", "behave", *words, "-f", "plain", "--junit", "--junit-directory", "run", "features"],
         cwd=tmp_path,

@@ -7,7 +7,7 @@ from itertools import pairwise
 import pytest
 from hamcrest import equal_to, greater_than
 
-from support.waiting import Broken, Deadline, Unknown, eventually, throughout
+from holdfast.base.waiting import Broken, Deadline, Unknown, eventually, throughout
 
 
 class FakeClock:

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from support.cleaning import CleanUpFailed, CleanUps, raise_first
-from support.running import vocabulary
-from support.running.vocabulary import Duration
-from support.systems.jewelry_shop.shops import Naming
+from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_first
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.runner import vocabulary
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import Things
+from holdfast_examples.jewelry_shop.binding.shops import Naming
 from support.tests.fakes.shop_profile import SHOP
-from support.waiting import Broken, Unknown
-from support.world import Things
 
 
 class BrassRing:

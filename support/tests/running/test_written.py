@@ -15,11 +15,11 @@ from behave.matchers import ParseMatcher
 from behave.parser import parse_feature
 from behave.step_registry import StepRegistry
 
-from support import feature_files
-from support.errors import ExitCode, Refusal
-from support.paths import project_dir
-from support.running import runner
-from support.running.written import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
+from holdfast.base import feature_files
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import project_dir
+from holdfast.runner import runner
+from holdfast.runner.scenario_checks import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
 
 TEXT = """
 Feature: One
@@ -56,7 +56,7 @@ def test_an_unknown_sentence_is_told_with_those_like_it(tmp_path: Path) -> None:
 def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) -> None:
     (tmp_path / "steps").mkdir()
     (tmp_path / "one.feature").write_text(TEXT)
-    command = [sys.executable, "-m", "behave", "--runner=support.running.runner:HoldfastRunner", *words, "."]
+    command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words, "."]
     variables = {**os.environ, "PYTHONPATH": str(project_dir())}
     ended = subprocess.run(command, cwd=tmp_path, env=variables, capture_output=True, text=True, check=False)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
@@ -153,6 +153,6 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     first, second = ended.stderr.splitlines()
     assert f"my.feature:4: no step can make sure that {faults[0]}; possible is that it is killed without" in first
     assert "my.feature:7: " in second
-    listing = ["--format", "support.running.step_catalogue:StepCatalogue", "-D", "about="]
+    listing = ["--format", "holdfast.runner.step_catalogue:StepCatalogue", "-D", "about="]
     listed = subprocess.run([*command, *listing], cwd=project_dir(), capture_output=True, text=True, check=False)
     assert "an instance of the website: is killed without warning" in listed.stdout, listed.stderr

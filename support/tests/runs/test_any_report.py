@@ -13,17 +13,17 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from support import lifecycle
-from support.components.fault_injection import Injector
-from support.components.traffic import Traffic
-from support.errors import Refusal
-from support.evidence import excerpt, first_page, outages, report
-from support.evidence.figures import Used
-from support.evidence.outages import Failure, read_failures
-from support.evidence.summary import summary
-from support.observers.attempts import Attempt, Journal
+from holdfast.base.errors import Refusal
+from holdfast.observer.attempts import Attempt, Journal
+from holdfast.report import excerpt, first_page, outages, report
+from holdfast.report.metrics import Used
+from holdfast.report.outages import Failure, read_failures
+from holdfast.report.summary import summary
+from holdfast.runner import lifecycle
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
 from support.tests.evidence.test_first_page import KEPT, LOST, PROMISES, WAITED, page, verdict
-from support.world import World
 
 TRACKER = "google-analytics gtag( googletagmanager"
 

@@ -10,12 +10,12 @@ from unittest.mock import MagicMock
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from support.evidence.verdict import RED, Result, judge
-from support.observers import verdicts
-from support.observers.attempts import Attempt, Lateness, Outcome
-from support.observers.downtime import Moment, back_since, downtime, longest_gap
-from support.observers.ledger import StoredRow, compare
-from support.unserved import _outages, outages_of
+from holdfast.observer import verdicts
+from holdfast.observer.attempts import Attempt, Lateness, Outcome
+from holdfast.observer.downtime import Moment, back_since, downtime, longest_gap
+from holdfast.observer.ledger import StoredRow, compare
+from holdfast.report.verdict import RED, Result, judge
+from holdfast.scenario.outages import _outages, outages_of
 
 seeded = settings(derandomize=True, database=None, deadline=None, max_examples=120)
 FAULT, ROUNDING = 3.0, 1e-9

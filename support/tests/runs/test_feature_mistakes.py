@@ -12,14 +12,14 @@ import pytest
 from behave.matchers import ParseMatcher
 from behave.step_registry import StepRegistry
 
-from support import feature_files
-from support.errors import ExitCode, Refusal
-from support.feature_files import Unreadable, read
-from support.paths import project_dir
-from support.profiles.differences import ChangedLimit
-from support.running import agreed, vocabulary
-from support.running.reading import mistakes, selection
-from support.running.reading.spelling import respell
+from holdfast.base import feature_files
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import Unreadable, read
+from holdfast.base.paths import project_dir
+from holdfast.profiles.differences import ChangedLimit
+from holdfast.runner import agreed_limits, vocabulary
+from holdfast.runner.reading import mistakes, selection
+from holdfast.runner.reading.spelling import respell
 from support.tests.fakes.small_api import small_api
 
 HEAD = "Feature: Shop\n"
@@ -186,7 +186,7 @@ def test_what_is_in_quotes_stays_as_it_is(tmp_path: Path) -> None:
 def test_an_agreed_limit_holds_however_the_sentence_spells_it(tmp_path: Path, words: str) -> None:
     feature = parsed(tmp_path, f"{HEAD}  @WB-103\n  Scenario: a\n    Then at most 1% are turned away\n")
     respell(feature.scenarios, known())
-    agreed.apply_limits(feature, {"WB-103": ChangedLimit.model_validate({words: "5 %", "reason": "slow"})})
+    agreed_limits.apply_limits(feature, {"WB-103": ChangedLimit.model_validate({words: "5 %", "reason": "slow"})})
     assert feature.scenarios[0].steps[0].name == "at most 5 % are turned away"
 
 
@@ -227,7 +227,7 @@ def test_a_name_chooses_as_the_results_write_it_or_as_a_pattern(
 
 def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str]:
     variables = {"HOLDFAST_RUN_DIR": str(folder), "HOLDFAST_KUBECONFIG": str(folder / "kubeconfig")}
-    command = [sys.executable, "-m", "behave", "--runner=support.running.runner:HoldfastRunner", *words]
+    command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words]
     ended = subprocess.run(
         command, cwd=cwd or project_dir(), env=os.environ | variables, capture_output=True, text=True
     )
@@ -287,7 +287,7 @@ def test_a_file_that_is_named_twice_runs_once_and_a_row_by_its_name_in_the_resul
 
 
 def test_windows_is_refused_in_a_sentence() -> None:
-    program = "import sys; sys.modules['fcntl'] = None; import support.cli"
+    program = "import sys; sys.modules['fcntl'] = None; import holdfast.cli"
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
     assert ended.returncode == ExitCode.USAGE
     assert ended.stderr == "holdfast does not run on Windows. Run it in WSL 2, or in a Linux container.\n"

@@ -13,17 +13,16 @@ from xml.etree import ElementTree
 import pytest
 from hamcrest import is_
 
-from support import lifecycle
-from support.errors import ExitCode, Refusal
-from support.evidence import places
-from support.evidence.chat import messages
-from support.evidence.outages import Failure
-from support.evidence.summary import summary
-from support.running import conclusion, run
-from support.settings import settings_from
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.settings import settings_from
+from holdfast.base.waiting import eventually
+from holdfast.report import folders
+from holdfast.report.chat import messages
+from holdfast.report.outages import Failure
+from holdfast.report.summary import summary
+from holdfast.runner import conclusion, lifecycle, run
 from support.tests.evidence.test_first_page import KEPT, LOST, WAITED, verdict
 from support.tests.evidence.test_summary import Chat, chat  # noqa: F401 (a fixture)
-from support.waiting import eventually
 
 
 @dataclass
@@ -52,7 +51,7 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
     for name in ("choice", "provision", "bring_up", "locks"):
         monkeypatch.setattr(run, name, MagicMock())
     monkeypatch.setattr(run, "use_measured", lambda *_: contextlib.nullcontext())
-    monkeypatch.setattr(places, "reports_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
     monkeypatch.setattr(conclusion, "build_report", lambda *_: tmp_path / "index.html")
     monkeypatch.setattr(conclusion, "catalogue_page", lambda *_: "")
     monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda: {"WB-101": ["a"]})
@@ -62,11 +61,11 @@ def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  #
 
     def play(code: int, told: object = None, *words: str, meanwhile: Callable[[], object] = tuple) -> Told:
         def behave(_: object, environment: dict[str, str]) -> int:
-            monkeypatch.setenv(places.RUN_DIR_VARIABLE, environment[places.RUN_DIR_VARIABLE])
-            places.results_dir().mkdir()
+            monkeypatch.setenv(folders.RUN_DIR_VARIABLE, environment[folders.RUN_DIR_VARIABLE])
+            folders.results_dir().mkdir()
             meanwhile()
             if told:
-                (places.results_dir() / "a-result.json").write_text(json.dumps(told))
+                (folders.results_dir() / "a-result.json").write_text(json.dumps(told))
             return code
 
         monkeypatch.setattr(run, "behave", behave)
@@ -121,7 +120,7 @@ def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch:
 def test_the_chat_hears_once_that_faults_begin_while_the_run_goes_on(
     test: Test, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(lifecycle, "open_fault_desk", MagicMock())
+    monkeypatch.setattr(lifecycle, "open_fault_session", MagicMock())
     cluster, profile = MagicMock(context="staging"), MagicMock()
     profile.cluster.namespace = "shop"
 

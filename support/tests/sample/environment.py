@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from support.running.guard import NothingRunGuard
+from holdfast.runner.guard import NothingRunGuard
 
 
 def before_all(context: Any) -> None:

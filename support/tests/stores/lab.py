@@ -12,11 +12,11 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from support.matchers import without_complaints
-from support.observers.agent.asks import ask
-from support.observers.observer import Observer
+from holdfast.base.matchers import without_complaints
+from holdfast.base.waiting import eventually, steadily
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.observer import Observer
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
-from support.waiting import eventually, steadily
 
 SPACE, PASSWORD = "stores", "open-sesame"
 # Of this process alone, so that tests in other processes may have the same ports.

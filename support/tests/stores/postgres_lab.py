@@ -19,10 +19,10 @@ from typing import Any
 import psycopg
 import yaml
 
+from holdfast.scenario.world import World
 from support.tests.components.test_one_database import over
 from support.tests.running.test_settings import written
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, until
-from support.world import World
 
 _USER = "postgres" if os.getuid() == 0 else None  # the server refuses to run as root
 _SETTINGS = "wal_level=logical\nshared_buffers=8MB\nautovacuum=off\nfsync=off\nwal_retrieve_retry_interval=100ms\n"

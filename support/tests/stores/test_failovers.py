@@ -7,19 +7,19 @@ from typing import Any
 
 import pytest
 
-from support.components.postgres.failover import Failover
-from support.components.redis.failover import MasterFailover, demand_writes_again
-from support.components.redis.writer import CacheWriters
-from support.components.traffic import CACHE
-from support.components.workloads.cordons import refuse_cordoned
-from support.errors import ExitCode, Refusal
-from support.evidence.outages import Outage
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.report.outages import Outage
+from holdfast.scenario.cordons import refuse_cordoned
+from holdfast.scenario.traffic import CACHE
+from holdfast.scenario.world import Things
+from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.redis.failover import MasterFailover, demand_writes_again
+from holdfast.stores.redis.writer import CacheWriters
 from support.tests.components import test_shop_views as views
 from support.tests.components.test_incident import seen_by
 from support.tests.components.test_one_database import NAMES, SPACE, world  # noqa: F401 (a fixture)
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
 from support.tests.fakes.faults_fakes import machine
-from support.world import Things
 
 
 def lost_master(refused: float, uncopied: float) -> Any:

@@ -10,13 +10,13 @@ from typing import Any
 
 import pytest
 
-from support.components import leaders
-from support.components.fault_injection import injector
-from support.components.postgres import writer
+from holdfast.base.waiting import AccessDenied, Broken
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.world import World
+from holdfast.stores import leaders
+from holdfast.stores.postgres import writer
 from support.tests.stores.lab import PASSWORD, certificate, free_port, until
 from support.tests.stores.postgres_lab import Members, patroni, running
-from support.waiting import Broken, ShutOut
-from support.world import World
 
 
 def one_leads(world: World) -> None:
@@ -53,14 +53,14 @@ def test_the_account_of_the_readme_is_enough(members: Members, tmp_path: Path) -
 )
 def test_an_account_that_is_turned_away(members: Members, tmp_path: Path, account: dict[str, str], told: str) -> None:
     for step in (one_leads, loses_nothing, injector):
-        with pytest.raises(ShutOut, match=f'(?s)cannot get into "orders".*{told}') as raised:
+        with pytest.raises(AccessDenied, match=f'(?s)cannot get into "orders".*{told}') as raised:
             step(members.scenario(tmp_path, account))
         assert raised.value.certain, "so that nobody waits for it"
         assert PASSWORD not in str(raised.value)
 
 
 def test_no_writer_begins_with_a_wrong_password(members: Members, tmp_path: Path) -> None:
-    with pytest.raises(ShutOut, match="password authentication failed"):
+    with pytest.raises(AccessDenied, match="password authentication failed"):
         writer.write(members.scenario(tmp_path, {"secret": "passwords/wrong"}).installation)
 
 
@@ -71,7 +71,9 @@ def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
     world: Any = members.scenario(tmp_path)
     world.installation.cluster.deny_all()
     world.installation.observer.dropped = {getattr(members, which) for which in closed}
-    with pytest.raises(ShutOut, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny") as raised:
+    with pytest.raises(
+        AccessDenied, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny"
+    ) as raised:
         one_leads(world)
     (policy,) = re.findall("echo '(.*)'", str(raised.value))
     (rule,) = json.loads(policy)["spec"]["ingress"]
@@ -79,16 +81,19 @@ def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
 
 
 def test_a_port_on_which_nobody_listens(members: Members, tmp_path: Path) -> None:
-    with pytest.raises(ShutOut, match=r"(?s)refuses connections in every pod.*key `port`"):
+    with pytest.raises(AccessDenied, match=r"(?s)refuses connections in every pod.*key `port`"):
         one_leads(members.scenario(tmp_path, port=free_port()))
-    with pytest.raises(ShutOut, match=r"(?s)refuses connections in every pod.*key `patroni.port`"):
+    with pytest.raises(AccessDenied, match=r"(?s)refuses connections in every pod.*key `patroni.port`"):
         one_leads(members.scenario(tmp_path, patroni={"port": free_port()}))
 
 
 def test_an_api_that_wants_tls_or_a_sign_in(members: Members, tmp_path: Path) -> None:
-    with patroni(certificate=certificate(tmp_path)) as port, pytest.raises(ShutOut, match=r"(?s)wants TLS.*plain HTTP"):
+    with (
+        patroni(certificate=certificate(tmp_path)) as port,
+        pytest.raises(AccessDenied, match=r"(?s)wants TLS.*plain HTTP"),
+    ):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
-    with patroni(status=401) as port, pytest.raises(ShutOut, match="with 401"):
+    with patroni(status=401) as port, pytest.raises(AccessDenied, match="with 401"):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from support.components import leaders
-from support.components.fault_injection import injector
-from support.errors import Refusal
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.scenario.fault_injection import injector
+from holdfast.stores import leaders
 from support.tests.stores.postgres_lab import Members
-from support.waiting import Deadline, ShutOut
 
 OFF, ON = "SET synchronous_commit = off", "SET synchronous_commit = on"
 EARLY = "a write is confirmed before a second member has it on disk: synchronous_commit is"
@@ -77,7 +77,7 @@ def test_a_safe_setting_of_the_suite_s_own_session_hides_nothing(
 
 def test_a_server_s_setting_that_cannot_be_seen_is_unknown(members: Members, tmp_path: Path) -> None:
     members.do(f"ALTER ROLE holdfast {ON}")
-    with pytest.raises(ShutOut, match="ALTER ROLE holdfast RESET synchronous_commit"):
+    with pytest.raises(AccessDenied, match="ALTER ROLE holdfast RESET synchronous_commit"):
         risks(members, tmp_path)
 
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from support.components.postgres import writer
-from support.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.stores.postgres import writer
 from support.tests.stores.lab import ADDRESSES, until
 from support.tests.stores.postgres_lab import Members
 

@@ -13,13 +13,13 @@ from typing import Any
 import pytest
 import yaml
 
-from support.components import leaders
-from support.errors import Refusal
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
+from holdfast.scenario.world import World
+from holdfast.stores import leaders
 from support.tests.components.test_one_database import over
 from support.tests.running.test_settings import written
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, certificate, free_port, until
-from support.waiting import Broken, Deadline, ShutOut, Unknown
-from support.world import World
 
 
 class Servers:
@@ -125,10 +125,10 @@ def test_without_a_ready_server_nothing_is_known_of_its_settings(tmp_path: Path)
 )
 def test_a_server_that_turns_the_suite_away(tmp_path: Path, settings: str, entry: dict[str, str], told: str) -> None:
     with running(tmp_path, settings) as servers:
-        with pytest.raises(ShutOut, match=f'(?s)cannot get into "sessions".*{told}') as raised:
+        with pytest.raises(AccessDenied, match=f'(?s)cannot get into "sessions".*{told}') as raised:
             one_leads(servers.scenario(**entry))
         assert raised.value.certain, "so that nobody waits for it"
-        with pytest.raises(ShutOut, match=f"(?s){told}"):
+        with pytest.raises(AccessDenied, match=f"(?s){told}"):
             servers.scenario(**entry).installation.cache.risks(Deadline(1))
 
 
@@ -141,21 +141,21 @@ def test_a_server_that_turns_the_suite_away(tmp_path: Path, settings: str, entry
     ],
 )
 def test_a_sentinel_that_turns_the_suite_away(tmp_path: Path, settings: str, entry: dict[str, Any], told: str) -> None:
-    with running(tmp_path, sentinels=settings) as servers, pytest.raises(ShutOut, match=f"(?s){told}"):
+    with running(tmp_path, sentinels=settings) as servers, pytest.raises(AccessDenied, match=f"(?s){told}"):
         one_leads(servers.scenario(entry))
 
 
 def test_a_port_at_which_no_sentinel_listens(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
         for port, told in ((free_port(), "refuses connections in every pod"), (servers.port, "is no Sentinel")):
-            with pytest.raises(ShutOut, match=f"(?s){told}.*key `sentinel.port`"):
+            with pytest.raises(AccessDenied, match=f"(?s){told}.*key `sentinel.port`"):
                 one_leads(servers.scenario({"port": port, "password": "passwords/right"}))
 
 
 def test_servers_that_speak_tls_only(tmp_path: Path) -> None:
     file = certificate(tmp_path)
     tls = f"port 0\ntls-port {{port}}\ntls-cert-file {file}\ntls-key-file {file}\ntls-auth-clients no"
-    with running(tmp_path, tls, tls) as servers, pytest.raises(ShutOut, match=r"(?s)wants TLS.*open a plain port"):
+    with running(tmp_path, tls, tls) as servers, pytest.raises(AccessDenied, match=r"(?s)wants TLS.*open a plain port"):
         one_leads(servers.scenario())
 
 
@@ -167,7 +167,7 @@ def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> N
         world = servers.scenario()
         world.installation.cluster.deny_all()
         world.installation.observer.dropped = {getattr(servers, which) for which in closed}
-        with pytest.raises(ShutOut, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny"):
+        with pytest.raises(AccessDenied, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny"):
             one_leads(world)
 
 

@@ -9,33 +9,33 @@ from typing import Any
 
 import pytest
 
-from support.cluster.execution import ExecResult
-from support.components import nodes
-from support.components.fault_injection import Injector
-from support.components.victims import Victim
-from support.components.web import any_system, entrances
-from support.components.web.causes import why_turned_away
-from support.components.web.visitors import wrong_with
-from support.components.workloads import hung_instance, replacement, rollout
-from support.faults.base import FaultRunner
-from support.faults.guards import Guards
-from support.faults.scripts import PROCESS_1
-from support.limits import Limits
-from support.observers.observer import HttpAnswer
-from support.platforms.existing import ExistingPlatform
-from support.profiles import load_profile
-from support.profiles.live import completed
-from support.running.needs import Needs
-from support.running.tags import find
-from support.running.vocabulary import all_victims
-from support.settings import settings_from
-from support.systems.installations import installation_for
+from holdfast.base.limits import Limits
+from holdfast.base.settings import settings_from
+from holdfast.base.waiting import Unknown
+from holdfast.checks import nodes
+from holdfast.checks.victims import Victim
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.scripts import PROCESS_1
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.observer import HttpAnswer
+from holdfast.profiles import load_profile
+from holdfast.profiles.live import completed
+from holdfast.runner.installations import installation_for
+from holdfast.runner.needs import Needs
+from holdfast.runner.tags import find
+from holdfast.runner.vocabulary import all_victims
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.world import World
+from holdfast.web import generic_system, ingress_nodes
+from holdfast.web.causes import why_turned_away
+from holdfast.web.visitors import wrong_with
+from holdfast.workloads import hung_instance, replacement, rollout
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.fakes.notes_fake import PAGE, Notes
 from support.tests.running.test_settings import written
-from support.waiting import Unknown
-from support.world import World
 
 SPACE = "home"
 PROFILE = """
@@ -149,7 +149,7 @@ def watch(world: World) -> None:
 
 def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platform_is(world: World) -> None:
     system = world.installation
-    assert isinstance(system, any_system.AnySystem)
+    assert isinstance(system, generic_system.GenericSystem)
     assert (system.profile.site.host, system.serving, system.application) == (
         "notes:8000",
         ["front", "server"],
@@ -170,7 +170,7 @@ def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platfor
 )
 def test_a_website_is_reached_as_its_customers_reach_it(tmp_path: Path, home: Home, change: str, asked: str) -> None:
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", change))
-    visits = entrances.visit(made.installation)
+    visits = ingress_nodes.visit(made.installation)
     assert visits.trouble(2) == []
     seen: Any = made.installation.observer
     assert seen.asked[0] == ("GET", asked, change.partition('"')[0])
@@ -187,7 +187,7 @@ def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: 
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
     seen: Any = made.installation.observer
     seen.broken = lambda url: "10.5.0.1" in url
-    told = entrances.visit(made.installation).trouble(2)
+    told = ingress_nodes.visit(made.installation).trouble(2)
     assert len(told) == 1
     assert told[0].startswith("through two: / was answered 503")
 
@@ -195,7 +195,7 @@ def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: 
 def test_why_nobody_is_served_stands_first(world: World) -> None:
     seen: Any = world.installation.observer
     seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
-    told = entrances.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).trouble(2)
     assert told[0] == "notes leads to port 8000, where nobody listens: 10.0.0.0, 10.0.0.1"
     assert told[1].startswith("through the Service notes: ")
 
@@ -207,7 +207,7 @@ def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_servi
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
     seen: Any = world.installation.observer
     seen.broken = lambda _: len(seen.asked) == 41
-    told = entrances.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).trouble(2)
     assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
 
 
@@ -217,13 +217,13 @@ def test_a_network_policy_is_named_when_no_answer_comes(world: World, home: Home
     home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
     seen: Any = world.installation.observer
     seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
-    told = entrances.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).trouble(2)
     assert (told[0] == "the network policy lock may keep customers from the front") is named
 
 
 def test_an_error_page_is_no_page(world: World) -> None:
     site = world.installation.profile.site
-    page = entrances.visit(world.installation).pages["the Service notes"]
+    page = ingress_nodes.visit(world.installation).pages["the Service notes"]
     assert (page.text, page.path) == (PAGE, "/start")
     other = site.model_copy(update={"contains": "Recipes"})
     assert wrong_with(page, other) == '/start is a page without "Recipes"'
@@ -236,7 +236,7 @@ def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
     seen: Any = world.installation.observer
     seen.broken = lambda _: True
-    told = entrances.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).trouble(2)
     assert told[0] == "notes leads nowhere: no pod has the labels of its selector, app=fornt"
 
 
@@ -333,7 +333,7 @@ def test_a_server_that_is_process_1_is_not_frozen(world: World, home: Home, answ
     home.answer = lambda *_: answer
     tag, profile = find("needs.freezing"), world.installation.profile
     assert tag
-    lacking = Needs(home.as_cluster(), ExistingPlatform([], ""), profile).lacking([tag])
+    lacking = Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])
     assert lacking.startswith(told)
     assert bool(lacking) == bool(told)
 
@@ -345,7 +345,7 @@ def test_growth_is_promised_only_where_something_of_the_website_grows(tmp_path: 
     for old, there in (("deployment: other", False), ("deployment: notes", True)):
         text = PROFILE.replace(f"{old}, replicas: 2", f"{old}, {scaler}")
         profile = world_of(tmp_path, home, text).installation.profile
-        assert bool(Needs(home.as_cluster(), ExistingPlatform([], ""), profile).lacking([tag])) != there
+        assert bool(Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])) != there
 
 
 def test_a_machine_is_taken_that_carries_an_instance_of_the_website(world: World, home: Home) -> None:

@@ -15,17 +15,17 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from support.components.web import certificates
-from support.observers.agent.asks import ask
-from support.observers.agent.tls import serving
-from support.platforms.sabotage import catalogue
-from support.platforms.secret_values import missing
-from support.platforms.systems import SETUPS, System
-from support.profiles import load_profile
-from support.profiles.website import Web
+from holdfast.base.waiting import Unknown
+from holdfast.clusters.sabotage import catalogue
+from holdfast.clusters.secret_values import missing
+from holdfast.clusters.systems import SETUPS, System
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.tls import serving
+from holdfast.profiles import load_profile
+from holdfast.profiles.website import Web
+from holdfast.web import certificates
 from support.tests.components.web.test_any_website import PROFILE, SPACE, Home, world_of
 from support.tests.fakes.certificates import issue, served
-from support.waiting import Unknown
 
 NAME = "notes.example.test"
 ROOT = issue("Root", days=900)

@@ -14,20 +14,20 @@ from typing import Any
 
 import pytest
 
-from support.cluster.rollouts import gap_in_rollout
-from support.components import served as judged
-from support.components import traffic
-from support.components.web.causes import why_turned_away
-from support.components.workloads import in_effect, rollout
-from support.observers.agent.runs import Runs
-from support.observers.agent.server import Server
-from support.observers.observer import Observer
+from holdfast.base.waiting import Unknown
+from holdfast.checks import served as judged
+from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.server import Server
+from holdfast.observer.observer import Observer
+from holdfast.scenario import traffic
+from holdfast.scenario.world import World
+from holdfast.web.causes import why_turned_away
+from holdfast.workloads import fault_window, rollout
 from support.tests.components.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
 from support.tests.controls.customers import attempts, customers
 from support.tests.fakes.certificates import served
 from support.tests.fakes.faults_fakes import ready_pod
-from support.waiting import Unknown
-from support.world import World
 
 NEEDED = 20  # steady requests before the fault and after it: enough to see who is counted
 
@@ -75,7 +75,7 @@ class Watched(Home):
 
 @pytest.fixture
 def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
-    monkeypatch.setattr(in_effect, "_KNOWN_S", 0.5)
+    monkeypatch.setattr(fault_window, "_KNOWN_S", 0.5)
     home = Watched(tmp_path)
     with served(Site, None) as port:
         text = PROFILE.replace("notes:8000", f"127.0.0.1:{port}").replace("[front, server]", "[server]")
@@ -149,7 +149,7 @@ def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> judged.Se
     made = [one for one in attempts("sales") if not 31 < one.start < 31 + pause]
     looking = customers(made)
     looking.leading = "sales"
-    return judged.Served(3000, failed, [], 0.1, 3000, effect=in_effect.count(looking, made, 30.0, until))
+    return judged.Served(3000, failed, [], 0.1, 3000, effect=fault_window.count(looking, made, 30.0, until))
 
 
 @pytest.mark.parametrize("matcher", [judged.turned_away_at_most(0), judged.were_never_all_refused_for(1)])

@@ -8,15 +8,15 @@ from typing import Any
 
 import pytest
 
-from support.cluster.errors import Forbidden
-from support.cluster.ingresses import without_controller
-from support.components import diagnosis
-from support.components.web import entrances
-from support.observers.observer import HttpAnswer
+from holdfast.base.waiting import Unknown
+from holdfast.checks import diagnosis
+from holdfast.kube.errors import Forbidden
+from holdfast.kube.ingresses import without_controller
+from holdfast.observer.observer import HttpAnswer
+from holdfast.web import ingress_nodes
 from support.tests.components.web.test_any_website import PROFILE, SPACE, Home, world_of
 from support.tests.fakes.faults_fakes import ready_pod
 from support.tests.fakes.notes_fake import PAGE
-from support.waiting import Unknown
 
 Json = dict[str, Any]
 DROPPED = HttpAnswer(0, {}, "", 5.0, "not connected: time is over")
@@ -67,7 +67,7 @@ def test_a_policy_against_the_observer_is_unknown_with_its_remedy(
     with pytest.raises(
         Unknown, match=r"NetworkPolicy deny in home does not let it in\. Add .*metadata\.name: holdfast"
     ):
-        entrances.visit(answering(tmp_path, home, answer))
+        ingress_nodes.visit(answering(tmp_path, home, answer))
 
 
 @pytest.mark.parametrize("doing", ["looking at pages", "writing"])
@@ -81,23 +81,23 @@ def test_customers_of_a_fault_get_the_same_remedy(tmp_path: Path, home: Home, do
 def test_a_refusal_is_red_once_the_observer_is_let_in(tmp_path: Path, home: Home, peer: Json) -> None:
     fence(home)
     fence(home, peer, name="allow")
-    assert "Connect call failed" in entrances.visit(answering(tmp_path, home, REJECTED)).trouble(2)[-1]
+    assert "Connect call failed" in ingress_nodes.visit(answering(tmp_path, home, REJECTED)).trouble(2)[-1]
 
 
 def test_a_service_without_endpoints_is_red_behind_any_policy(tmp_path: Path, home: Home) -> None:
     fence(home)
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
-    assert "notes leads nowhere" in entrances.visit(answering(tmp_path, home, DROPPED)).trouble(2)[0]
+    assert "notes leads nowhere" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).trouble(2)[0]
 
 
 def test_one_silent_instance_is_red(tmp_path: Path, home: Home) -> None:
-    assert entrances.visit(answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))).trouble(2)
+    assert ingress_nodes.visit(answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))).trouble(2)
 
 
 def test_a_policy_against_the_ingress_controller_is_red(tmp_path: Path, home: Home) -> None:
     fence(home)
     system = answering(tmp_path, home, HttpAnswer(504, {}, "Gateway Timeout", 2.0, ""), profile=PUBLIC)
-    assert entrances.visit(system).trouble(2)
+    assert ingress_nodes.visit(system).trouble(2)
 
 
 @pytest.mark.parametrize(("answer", "remedy"), [(UNRESOLVED, "key `address`"), (DROPPED, "every firewall")])
@@ -105,14 +105,14 @@ def test_an_entrance_that_is_out_of_reach_is_unknown(
     tmp_path: Path, home: Home, answer: HttpAnswer, remedy: str
 ) -> None:
     with pytest.raises(Unknown, match=remedy):
-        entrances.visit(answering(tmp_path, home, answer, profile=PUBLIC))
+        ingress_nodes.visit(answering(tmp_path, home, answer, profile=PUBLIC))
 
 
 def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home: Home) -> None:
     spec = {"podSelector": {}, "policyTypes": ["Egress"]}
     home.put("networkpolicies", {"metadata": {"name": "stay"}, "spec": spec}, "holdfast")
     with pytest.raises(Unknown, match="stay in holdfast limits its egress"):
-        entrances.visit(answering(tmp_path, home, REJECTED, profile=PUBLIC))
+        ingress_nodes.visit(answering(tmp_path, home, REJECTED, profile=PUBLIC))
 
 
 @pytest.mark.parametrize(
@@ -120,10 +120,10 @@ def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home
     [HttpAnswer(403, {}, "RBAC: access denied", 0.0, ""), HttpAnswer(0, {}, "", 0.0, "no answer: Connection reset")],
 )
 def test_a_mesh_that_refuses_strangers_is_unknown(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
-    assert entrances.visit(answering(tmp_path, home, answer)).trouble(2)
+    assert ingress_nodes.visit(answering(tmp_path, home, answer)).trouble(2)
     home.objects["pods", SPACE, "notes-0"]["spec"]["initContainers"] = [{"name": "istio-proxy"}]
     with pytest.raises(Unknown, match=r"service mesh \(istio-proxy\)"):
-        entrances.visit(answering(tmp_path, home, answer))
+        ingress_nodes.visit(answering(tmp_path, home, answer))
 
 
 def ingress(named: str = "", **more: Any) -> Json:
@@ -170,7 +170,7 @@ def test_whether_a_controller_serves_an_ingress(body: Json, running: str, told: 
 def test_a_class_without_a_controller_is_the_first_cause(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
     home.put("ingresses", ingress("alb"), SPACE)
     system, cause = answering(tmp_path, home, answer, profile=PUBLIC), "there is no IngressClass alb"
-    assert cause in entrances.visit(system).trouble(2)[0]
+    assert cause in ingress_nodes.visit(system).trouble(2)[0]
     assert cause in diagnosis.diagnose(system, "entrance").causes[0]
     with pytest.raises(Unknown, match=cause):
         system.customers("looking at pages")
@@ -189,5 +189,5 @@ def test_the_class_is_named_without_the_right_to_list_classes(
     monkeypatch.setattr(home, "list", refusing)
     home.put("ingresses", ingress("alb"), SPACE)
     system = answering(tmp_path, home, NOT_FOUND, profile=PUBLIC)
-    assert "check that a controller serves its class alb" in entrances.visit(system).trouble(2)[0]
+    assert "check that a controller serves its class alb" in ingress_nodes.visit(system).trouble(2)[0]
     assert diagnosis.diagnose(system, "entrance").causes == []

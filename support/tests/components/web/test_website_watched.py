@@ -12,18 +12,18 @@ from typing import Any
 
 import pytest
 
-from support.clients.http import Call
-from support.components.web import visitors, written
-from support.components.web.any_system import AnySystem
-from support.observers.agent.asks import ask
-from support.observers.agent.runs import Runs
-from support.observers.attempts import Journal
-from support.observers.ledger import compare
-from support.observers.observer import HttpAnswer
-from support.observers.plan import ProbePlan
-from support.profiles.model import Profile
-from support.profiles.website import Write
-from support.settings import settings_from
+from holdfast.base.settings import settings_from
+from holdfast.clients.http import Call
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.runs import Runs
+from holdfast.observer.attempts import Journal
+from holdfast.observer.ledger import compare
+from holdfast.observer.observer import HttpAnswer
+from holdfast.observer.plan import ProbePlan
+from holdfast.profiles.model import Profile
+from holdfast.profiles.website import Write
+from holdfast.web import read_back, visitors
+from holdfast.web.generic_system import GenericSystem
 from support.tests.controls.control import fake
 
 RUN_S, RATE = 2.0, 100.0  # seconds and attempts a second: enough for a loss of one in fifty
@@ -98,7 +98,7 @@ class Observer:
 
 
 @pytest.fixture
-def system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[AnySystem]:
+def system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[GenericSystem]:
     # Usually five connections may wait: on a busy machine more come before the server has its turn.
     monkeypatch.setattr(ThreadingHTTPServer, "request_queue_size", int(RUN_S * RATE))
     server = ThreadingHTTPServer(("127.0.0.1", 0), Website)
@@ -111,12 +111,12 @@ def system(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[AnySyste
     )
     world: Any = fake(suite=suite, subject="notes", register=lambda *_: None)
     monkeypatch.setattr(visitors, "DOING", {name: (begin, RATE) for name, (begin, _) in visitors.DOING.items()})
-    yield AnySystem(world)
+    yield GenericSystem(world)
     server.shutdown()
     server.server_close()
 
 
-def test_customers_look_at_the_page_behind_the_redirect(system: AnySystem) -> None:
+def test_customers_look_at_the_page_behind_the_redirect(system: GenericSystem) -> None:
     looks = system.customers("looking at pages").attempts(visitors.LOOKS)
     assert len(looks) > RATE
     assert {one.outcome for one in looks} == {"ok"}
@@ -126,7 +126,7 @@ def test_customers_look_at_the_page_behind_the_redirect(system: AnySystem) -> No
 
 @pytest.mark.parametrize("forgetful", [False, True])
 def test_what_customers_wrote_is_read_back(
-    system: AnySystem, monkeypatch: pytest.MonkeyPatch, *, forgetful: bool
+    system: GenericSystem, monkeypatch: pytest.MonkeyPatch, *, forgetful: bool
 ) -> None:
     monkeypatch.setattr(Website, "forgetful", forgetful)
     traffic = system.customers("writing")
@@ -134,10 +134,10 @@ def test_what_customers_wrote_is_read_back(
     assert len(attempts) > RATE
     read = compare(attempts, traffic.listed() or (), "the website")
     assert bool(read.lost) is forgetful
-    assert written.is_all_there().matches(read) is False if forgetful else read.clean
+    assert read_back.is_all_there().matches(read) is False if forgetful else read.clean
 
 
 def test_things_are_removed_one_after_the_other() -> None:
     way = fake(send_all=lambda calls, at_once: [fake(status=200 if at_once == 1 else 409) for _ in calls])
     template = Write(path="/notes", body={"key": "{id}"}, read="/notes/{id}", remove="/notes/{id}")
-    written.Written(way, template, "ledger", tried="first").remove([fake(seq=1), fake(seq=2)])
+    read_back.Written(way, template, "ledger", tried="first").remove([fake(seq=1), fake(seq=2)])

@@ -7,7 +7,7 @@ from typing import Any
 from behave import given
 from behave.runner_util import load_step_modules
 
-from support.paths import project_dir
+from holdfast.base.paths import project_dir
 
 load_step_modules([str(project_dir() / "steps")])
 

@@ -8,11 +8,11 @@ from typing import Any
 
 from behave import given, then, when
 
-from support.evidence.attach import attach_all, attach_figures, attach_svg, attach_text
-from support.evidence.charts import FAIL, INFO, OK, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
-from support.evidence.diagnostics import collect
-from support.evidence.figures import Answers
-from support.evidence.outages import Outage
+from holdfast.report.attach import attach_all, attach_figures, attach_svg, attach_text
+from holdfast.report.charts import FAIL, INFO, OK, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
+from holdfast.report.diagnostics import collect
+from holdfast.report.metrics import Answers
+from holdfast.report.outages import Outage
 
 RATES = {
     "reads at the entrance": 20,

@@ -9,10 +9,10 @@ from typing import Any
 
 from behave import given, then, when
 
-from support.cluster.errors import Forbidden, Unreachable
-from support.errors import ExitCode, Refusal
-from support.evidence.attach import attach_json, attach_text
-from support.waiting import Unknown
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Unknown
+from holdfast.kube.errors import Forbidden, Unreachable
+from holdfast.report.attach import attach_json, attach_text
 
 # In parts: the line of code that raises an error is shown in its trace.
 SECRET = "hunter" + "22"

@@ -1,0 +1,57 @@
+"""Why an answer took long: services were called one after the other, or one of them held everybody up."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from itertools import pairwise
+from math import ceil
+
+from holdfast.base.expect import expect
+from holdfast.calls.proxy import CallProxy, proxy_of
+from holdfast.faults.calls import CallsDisturbed
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.inspection_results import Answers, come_within
+from holdfast.scenario.world import World
+
+_FELT_MS = 100  # of a call that somebody notices who has to wait for it
+
+
+def demand_answers(world: World, limit: float) -> None:
+    """Raises Broken unless whoever asked last was answered well and in time, `limit` in seconds."""
+    answers = world.things.latest(Answers)
+    trouble = answers.trouble(limit)
+    if trouble and world.installation.profile.fault_proxy:
+        proxy, incident = proxy_of(world.installation), world.find_incident(Incident)
+        trouble = [
+            *(held_up(proxy, incident, limit) if incident else ()),
+            *called_in_turn(proxy, answers.ids),
+            *trouble,
+        ]
+    expect(trouble, come_within(limit), answers.unserved)
+
+
+def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
+    """Whether customers for whom a disturbed service is never called had to wait `limit` seconds for it, too."""
+    fault, attempts = incident.injection.fault, incident.traffic.attempts(incident.traffic.leading)
+    if not isinstance(fault, CallsDisturbed) or not attempts:
+        return []
+    now = attempts[-1].start
+    before = [one for one in attempts if one.end < incident.fault]
+    calls = [call for call in proxy.calls(fault.service, ceil(now - attempts[0].start)) if call["fault"] != fault.id]
+    slow = [one for one in attempts if one.start >= incident.fault and min(one.end, now) - one.start >= limit]
+    needed = 2 * len(calls) >= len(before)  # by most of them: a few calls are made for others
+    return [f"{len(slow)} requests that do not need the {fault.service} waited for it"] if slow and not needed else []
+
+
+def called_in_turn(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
+    """Which service was only called when another one had answered, where both were only asked to tell something."""
+    found: dict[str, None] = {}  # a set that keeps its order
+    calls = [(call, service) for service in proxy.routes for call in proxy.calls(service) if call["method"] == "GET"]
+    for request in requests:
+        own = sorted(
+            (call["start_ms"], call["duration_ms"], name) for call, name in calls if call["request_id"] == request
+        )
+        for (start, lasted, first), (later, _, second) in pairwise(own):
+            if first != second and lasted >= _FELT_MS and later >= start + lasted:
+                found[f"the {second} was only called when the {first} had answered"] = None
+    return list(found)

@@ -1,0 +1,74 @@
+"""The proxy through which services call each other: what it calls each of them, and which calls it has seen."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+from holdfast.base.waiting import Unknown
+from holdfast.faults.calls import CallsDisturbed
+from holdfast.faults.processes import Place
+from holdfast.kube import Json
+from holdfast.kube.workloads import is_ready
+from holdfast.scenario.installation import Installation
+
+_RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
+# A status that a plan speaks of, as a gRPC service says it: INTERNAL, and twice UNAVAILABLE.
+_CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
+_NO_CALL = '"method":"<BADREQ>"'  # in the line of a connection that ended before its request; such a line is no JSON
+_HTTP_ONLY = ("kind=cut", "kind=malformed")
+
+
+@dataclass(frozen=True, slots=True)
+class CallProxy:
+    """The running proxy of a system."""
+
+    system: Installation
+    place: Place
+    control: int  # the port at which it is told what to do
+    routes: Mapping[str, str]  # name of an entry of the profile -> what the proxy calls it
+    grpc: Collection[str] = ()  # those of these routes that speak gRPC
+
+    def route(self, service: str) -> str:
+        """What the proxy calls a service. Raises Unknown when nobody calls that through it."""
+        if service not in self.routes:
+            raise Unknown(f"nobody calls the {service} through the proxy, only the {' and the '.join(self.routes)}")
+        return self.routes[service]
+
+    def disturbance(self, service: str, plan: str, seconds: float) -> CallsDisturbed:
+        """The fault that does with calls to a service what `plan` says, in the words of HTTP.
+
+        Raises Unknown when callers over gRPC would see something else.
+        """
+        route, (kind, *more) = self.route(service), plan.split(",")
+        if route in self.grpc:
+            if kind in _HTTP_ONLY:
+                raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
+            plan = ",".join([kind, *(_CODES.get(one, one) for one in more)])
+        return CallsDisturbed(self.place, self.control, route, service, plan, seconds)
+
+    def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
+        """Its log lines of the calls to a service that have ended in the last seconds."""
+        route, place = self.route(service), self.place
+        text = self.system.cluster.logs(place.namespace, place.pod, place.container, since_s=since_s)
+        lines = [json.loads(line) for line in text.splitlines() if line.startswith("{") and _NO_CALL not in line]
+        return [line for line in lines if line["route"] == route]
+
+
+def proxy_of(system: Installation) -> CallProxy:
+    """The system's proxy. Raises Unknown when the profile names none, or when not exactly one instance is ready."""
+    section = system.profile.fault_proxy
+    if section is None:
+        raise Unknown("the profile names no fault proxy")
+    selector = system.cluster.get("services", section.service, system.namespace)["spec"]["selector"]
+    labels = ",".join(f"{name}={value}" for name, value in selector.items())
+    ready = [body for body in system.cluster.list("pods", system.namespace, labels) if is_ready(body)]
+    if len(ready) != 1:
+        raise Unknown(f"{len(ready)} instances of {section.service} are ready, and one must be told and asked")
+    place = Place(system.namespace, ready[0]["metadata"]["name"], ready[0]["spec"]["containers"][0]["name"])
+    told = system.cluster.exec(place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container).stdout
+    lines = [line.split() for line in told.splitlines() if line.strip()]  # name, protocol, port, target
+    ports = {int(port): name for name, _, port, _ in lines}
+    known = {entry: ports[port] for entry, port in section.routes.items() if port in ports}
+    return CallProxy(system, place, section.control, known, [name for name, spoken, *_ in lines if spoken == "grpc"])

@@ -1,0 +1,107 @@
+"""Traces of requests: which services worked on one, and how long each of them took."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+import httpx
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clients.http import trace_id
+from holdfast.report.attach import attach_table
+from holdfast.scenario.inspection_results import Answers
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.world import World
+
+# Seconds that a span may lie outside of the one that it belongs to: the clocks of machines differ, and a service may
+# note its end a moment after it has answered.
+_APART_S = 0.05
+_ANSWER_S = 5.0  # seconds for one answer about a trace
+
+
+@dataclass(frozen=True, slots=True)
+class Span:
+    """What one service did for a request, or a call that it made; times in seconds."""
+
+    id: str
+    parent: str  # the span that it belongs to
+    service: str
+    name: str
+    is_call: bool  # to another service
+    start: float
+    seconds: float
+
+    def __str__(self) -> str:
+        return f"{self.name} of {self.service}"
+
+
+def read_spans(trace: Mapping[str, Any]) -> list[Span]:
+    """The spans of a trace in the form of Jaeger's API, which counts in microseconds."""
+    services = {name: str(process["serviceName"]) for name, process in trace["processes"].items()}
+    return [
+        Span(
+            id=span["spanID"],
+            parent=next((one["spanID"] for one in span["references"] if one["refType"] == "CHILD_OF"), ""),
+            service=services[span["processID"]],
+            name=span["operationName"],
+            is_call=_is_call({tag["key"]: tag["value"] for tag in span["tags"]}),
+            start=span["startTime"] / 1e6,
+            seconds=span["duration"] / 1e6,
+        )
+        for span in trace["spans"]
+    ]
+
+
+def _is_call(tags: Mapping[str, Any]) -> bool:
+    """A database is called, too, and writes no traces."""
+    return tags.get("span.kind") == "client" and not any(key.startswith("db.") for key in tags)
+
+
+def find_spans(system: Installation, request: str, deadline: Deadline) -> list[Span]:
+    """The spans of a request of the suite's own. Raises Unknown when there is no trace of it, or nobody to ask."""
+    if system.profile.traces is None:
+        raise Unknown("the profile names nobody who keeps traces")
+    kept_at = httpx.URL(system.profile.traces.url)
+    if "." not in kept_at.host:  # a Service beside the system, while the observer has a namespace of its own
+        kept_at = kept_at.copy_with(host=f"{kept_at.host}.{system.namespace}")
+    came = system.observer.ask_http(f"{kept_at}/api/traces/{trace_id(request)}", within=deadline.left(_ANSWER_S))
+    found = (came.json() or {}).get("data")
+    if not found:
+        raise Unknown(f"there is no trace of the request {request}: {came.error or came.status}")
+    return read_spans(found[0])
+
+
+def show_each_service() -> ComplaintMatcher[Sequence[Span]]:
+    """Matches spans that hang together and show how long each service took that was called."""
+    return without_complaints("one trace with every service that was called", lambda spans: list(_missing(spans)))
+
+
+def _missing(spans: Sequence[Span]) -> Iterator[str]:
+    known = {span.id: span for span in spans}
+    if len({span.service for span in spans}) == 1:
+        yield f"only {spans[0].service} is in the trace"
+    if len(first := [span for span in spans if span.parent not in known]) != 1:
+        yield f"the trace is torn: nothing says what these belong to: {', '.join(map(str, first))}"
+    for span in spans:
+        if span.is_call and all(one.parent != span.id or one.service == span.service for one in spans):
+            yield f"nothing shows how long the service took that was called by {span}"
+        whole = known.get(span.parent, span)
+        if span.start < whole.start - _APART_S or span.start + span.seconds > whole.start + whole.seconds + _APART_S:
+            yield f"{span} was not under way within {whole}, to which it belongs"
+
+
+def demand_traced(world: World, limit: float) -> None:
+    """Raises Broken unless the traces of the latest requests show within `limit` s how long each service took."""
+    requests = world.things.latest(Answers).ids
+    if not requests:
+        raise Unknown("no request with an id was answered")
+    for request in sorted(requests):
+        look = partial(find_spans, world.installation, request)
+        reason = f"The trace of a request does not show how long each service took ({request})"
+        spans = world.eventually(look, show_each_service(), limit, reason)
+        rows = [(span.service, span.name, f"{span.seconds * 1000:.1f} ms") for span in spans]
+        attach_table("How long each step took", ["service", "step", "time"], rows)

@@ -1,0 +1,269 @@
+"""What a person would look up first when the shop is in trouble, read at once, with every cause named."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from itertools import product
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.faults import intents
+from holdfast.kube import ApiError, Json
+from holdfast.kube.selectors import selects
+from holdfast.kube.workloads import failed_checks
+from holdfast.observer.install import NotInstalled
+from holdfast.observer.observer import ObserverError
+from holdfast.report.redaction import redact
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.services import unheard
+from holdfast.scenario.workloads import Pod, all_pods, are_complete
+from holdfast.stores.postgres.cluster import Postgres, agrees_on_one_leader
+from holdfast.web.ingress import unserved_ingresses
+
+PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover (JS-503)
+_METRICS = "v1beta1.metrics.k8s.io"
+_FIGURES_S = 60.0  # seconds until the use of new instances is promised to be known (JS-1003)
+_LOOK_S = 10.0  # seconds for one look at all database members
+_HISTORY = 3  # changes of leadership that are shown: the present leader's and the two before
+_LINES = 10  # a cause that stands further down is one that a person still searches for
+_LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s
+_QUOTED = 200  # characters of an error: the logs themselves are attached
+# As PostgreSQL tells an error, or an exception does; it ends with its line, also where that stands inside of JSON.
+_ERROR = re.compile(
+    r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """One area: how it is, in words, and what is wrong with it."""
+
+    area: str
+    seen: Sequence[str]
+    causes: Sequence[str] = field(default_factory=tuple)
+
+    def lines(self) -> list[str]:
+        """The causes first, each on its own line, then what was seen."""
+        return [*(f"Cause: {cause}" for cause in self.causes), *self.seen]
+
+    def __str__(self) -> str:
+        return "; ".join(self.lines())
+
+
+def diagnose(system: Installation, area: str) -> Finding:
+    """A fresh look at one area. Raises ApiError or Unknown when it cannot be looked at."""
+    seen, causes = _LOOKS[area](system)
+    return Finding(area, seen, causes)
+
+
+def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding]:
+    """An observation of one area for `eventually`."""
+    return lambda _: diagnose(system, area)
+
+
+def faults_of_others(system: Installation) -> list[str]:
+    """What another run has broken in this cluster and nobody has repaired yet; nothing where that may not be read."""
+    try:
+        others = [one for one in intents.read_all(system.cluster) if one.run != system.run]
+    except ApiError:
+        return []
+    return [f"run {one.run} has changed {one.target} on purpose; `holdfast halt` repairs it" for one in others]
+
+
+def known_causes(system: Installation) -> list[str]:
+    """The causes in all areas that can be looked at without changing the system; what cannot be read is left out."""
+    found: list[str] = []
+    for area in ("parts", "addresses", "entrance", "growth", "pause", "fences"):
+        try:
+            if area == "growth":  # without any metrics API its scenarios are skipped, and it explains no other
+                system.cluster.get("apiservices", _METRICS)
+            found += diagnose(system, area).causes
+        except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
+            continue
+    return found
+
+
+def logged_errors(system: Installation) -> list[str]:
+    """The last error that each part has logged a moment ago, without secrets."""
+    found = {}
+    for name, entry in system.profile.entries.items():
+        with contextlib.suppress(ApiError):
+            for pod in system.parts.ready_pods(name):
+                log = system.cluster.logs(system.namespace, pod.name, entry.container, since_s=_LATELY_S, tail=_TAIL)
+                if errors := _ERROR.findall(redact(log)):
+                    found[name] = f"the {name} has logged {errors[-1][:_QUOTED]}"
+    return list(found.values())
+
+
+def tells_how_it_is() -> ComplaintMatcher[Finding]:
+    """Matches a diagnosis that says something, and its causes within the first ten lines."""
+
+    def complaints(finding: Finding) -> list[str]:
+        if not [line for line in finding.seen if line.strip()]:
+            return [f"the diagnosis of the {finding.area} says nothing"]
+        first = "\n".join(finding.lines()[:_LINES])
+        return [f"not within the first {_LINES} lines: {cause}" for cause in finding.causes if cause not in first]
+
+    return without_complaints(f"how it is, and every cause within {_LINES} lines", complaints)
+
+
+def names_no_cause() -> ComplaintMatcher[Finding]:
+    """Matches when nothing is wrong; otherwise the causes are what the reader sees."""
+    return without_complaints("no cause of trouble", lambda finding: finding.causes)
+
+
+Look = tuple[Sequence[str], Sequence[str]]
+
+
+def _parts(system: Installation) -> Look:
+    states, addresses = system.parts.states(), system.addresses.read()
+    strangers = [text for one in addresses for text in one.intrusions()]
+    waiting = [pod for state in states for pod in state.living if not pod.ready and not pod.trouble]
+    causes = [*are_complete().complaints(states), *(text for pod in waiting for text in _not_ready(system, pod))]
+    return [str(state) for state in states], [*causes, *dict.fromkeys(strangers)]
+
+
+def _not_ready(system: Installation, pod: Pod) -> list[str]:
+    """What the machine was told when it last asked an instance that runs whether it is ready."""
+    told = [str(one["message"]) for one in failed_checks(system.cluster, system.namespace, pod.uid, "readiness")]
+    return [f"{pod.name}: {text}" for text in told[-1:]]
+
+
+def _addresses(system: Installation) -> Look:
+    """Whether anybody listens where the internal addresses lead."""
+    found = system.addresses.read()
+    return list(map(str, found)), unheard(system.observer, [arrival for one in found for arrival in one.arrivals])
+
+
+def _entrance(system: Installation) -> Look:
+    """Whether each Ingress that has a website's name has a controller, and leads to a port of a Service."""
+    hosts = {site.host.partition(":")[0] for site in system.profile.web.values()}
+    ingresses = system.cluster.list("ingresses", system.namespace) if hosts else []
+    services = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
+    seen, causes = [], [text for site in system.profile.web.values() for text in unserved_ingresses(system, site)]
+    for ingress in ingresses:
+        rules = [rule for rule in ingress["spec"].get("rules", []) if "host" not in rule or rule["host"] in hosts]
+        backends = [path["backend"] for rule in rules for path in rule.get("http", {}).get("paths", [])]
+        for called in (backend["service"] for backend in backends if "service" in backend):
+            name, port = called["name"], called["port"].get("number") or called["port"].get("name")
+            seen.append(f"the Ingress {ingress['metadata']['name']} leads to port {port} of the Service {name}")
+            if name not in services:
+                causes.append(f"{seen[-1]}, which does not exist")
+            elif not any(port in (one["port"], one.get("name")) for one in services[name].get("ports", [])):
+                causes.append(f"{seen[-1]}, which has no such port")
+    return seen, causes
+
+
+def _database(system: Installation) -> Look:
+    """What the members of every database say, and what a customer is told who stores something new."""
+    refused = system.refused_write()
+    seen, causes = [f"a write by a customer: {refused or 'confirmed'}"], [refused] if refused else []
+    for database in _databases(system):
+        view = database.view(Deadline(_LOOK_S))
+        seen.append(str(view))
+        causes += agrees_on_one_leader(database.entry.least - 1).complaints(view)
+    return seen, causes
+
+
+def _databases(system: Installation) -> list[Postgres]:
+    return [one for one in system.components if isinstance(one, Postgres)]
+
+
+def _growth(system: Installation) -> Look:
+    body = system.cluster.get("horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
+    bad = [one for one in body.get("status", {}).get("conditions", []) if _refuses(one, system.cluster.now())]
+    metrics = _metrics(system)
+    causes = [f"autoscaler has no metrics: {metrics}"] if metrics else []
+    causes += [f"autoscaler {one['type']}: {one.get('reason')} ({one.get('message')})" for one in bad]
+    status: Mapping[str, object] = body.get("status", {})
+    counts = f"{status.get('currentReplicas')} instances, {status.get('desiredReplicas')} desired"
+    return [f"{system.profile.autoscaler.name}: {counts}", f"metrics: {metrics or 'available'}"], causes
+
+
+def _refuses(condition: Json, now: datetime) -> bool:
+    wrong = condition["type"] in ("AbleToScale", "ScalingActive") and condition["status"] == "False"
+    return wrong and not _is_young(condition, now)
+
+
+def _is_young(condition: Json, now: datetime) -> bool:
+    """So it speaks for a while after the start of instances, or of the metrics API, which is no cause of anything."""
+    message, since = str(condition.get("message")), condition.get("lastTransitionTime")
+    if "no metrics returned" in message and since:
+        return (now - datetime.fromisoformat(str(since))).total_seconds() < _FIGURES_S
+    return "pods might be unready" in message
+
+
+def _metrics(system: Installation) -> str:
+    """Why there are no metrics; empty when there are."""
+    try:
+        conditions = system.cluster.get("apiservices", _METRICS).get("status", {}).get("conditions", [])
+    except ApiError as error:
+        return f"metrics API not available ({error})"
+    available = [one for one in conditions if one["type"] == "Available"]
+    if any(one["status"] == "True" for one in available):
+        return ""
+    return f"metrics API not available ({', '.join(str(one.get('reason')) for one in available)})"
+
+
+def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
+    seen, causes = [], []
+    for database in _databases(system):
+        live = database.settings()
+        if not live:
+            raise Unknown("the live settings of the failover cannot be read")
+        settings = database.manager.timing(live, system.clients())
+        history = [" ".join(map(str, entry[:5])) for entry in database.history()[-_HISTORY:]]
+        seen += [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
+        seen.append(f"history: {'; '.join(history) or 'no change of leadership yet'}")
+        causes += settings.blame(limit)
+    return seen, causes
+
+
+def _fences(system: Installation) -> Look:
+    """Whom network policies shut off, and whom they leave open where the profile says who may reach whom."""
+    policies = system.cluster.list("networkpolicies", system.namespace)
+    pods = all_pods(system)
+    open_ones = [
+        pod.name
+        for pod in pods
+        if not any(selects(policy["spec"].get("podSelector", {}), pod.labels) for policy in policies)
+    ]
+    names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
+    agreed = any(entry.reaches is not None for entry in system.profile.entries.values())
+    causes = list(dict.fromkeys(_shut_off(system, policies)))
+    causes += [f"no network policy selects {name}" for name in open_ones if policies and agreed]
+    return [
+        f"{len(policies)} network policies: {names or 'none'}",
+        f"{len(pods) - len(open_ones)} of {len(pods)} instances are selected by one",
+    ], causes
+
+
+def _shut_off(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
+    """Parts with an address that nobody may call, and programs that may call nobody."""
+    for name, entry in system.profile.entries.items():
+        ways = {"Ingress": f"nobody may reach the {name}"} if entry.services else {}
+        if name in system.profile.workloads and entry.reaches != []:
+            ways["Egress"] = f"the {name} may reach nobody"
+        for pod, (way, told) in product(system.parts.pods(name), ways.items()):
+            own = [one for one in policies if selects(one["spec"].get("podSelector", {}), pod.labels)]
+            ruling = [one for one in own if way in one["spec"].get("policyTypes", ())]
+            if ruling and not any(one["spec"].get(way.lower()) for one in ruling):
+                yield f"{told}: network policy {', '.join(one['metadata']['name'] for one in ruling)}"
+
+
+_LOOKS: Mapping[str, Callable[[Installation], Look]] = {
+    "parts": _parts,
+    "addresses": _addresses,
+    "entrance": _entrance,
+    "database": _database,
+    "growth": _growth,
+    "failover": _failover,
+    # Slow settings explain nothing but a slow takeover, and that names them itself.
+    "pause": lambda system: _failover(system, math.inf),
+    "fences": _fences,
+}

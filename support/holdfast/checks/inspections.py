@@ -1,0 +1,55 @@
+"""What can be looked up in any system, by the words of the features; nothing is changed by it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from holdfast.autoscaler import autoscaler
+from holdfast.base.waiting import Unknown
+from holdfast.checks import volumes
+from holdfast.configuration import configuration, in_use
+from holdfast.quota import capacity, quota, usage
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Workload
+from holdfast.scenario.world import World
+from holdfast.stores.leaders import Leader
+from holdfast.stores.postgres import backup, tables
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.redis.cluster import Redis
+from holdfast.workloads import readiness, restarts
+
+LookUp = Callable[[World], object]  # gives what the scenario's next sentences speak of
+
+_READERS: Mapping[str, Callable[[Installation], object]] = {
+    "the parts of the system": readiness.read,
+    "the restarts of all parts": restarts.read_lives,
+    "the internal addresses": readiness.look_up,
+    "the disks": volumes.read_claims,
+    "the resource limits": quota.read_quota,
+    "the needs of the busiest day": capacity.add_up,
+    "the rules of the automatic scaling": autoscaler.read_rules,
+    "the settings and passwords": configuration.read_configuration,
+    "the settings and passwords in use": in_use.ask_instances,
+    "the processor and memory figures": usage.read,
+    "the backups": backup.read_latest,
+    "the databases": tables.look_up,
+}
+
+
+def _of_system(read: Callable[[Installation], object]) -> LookUp:
+    return lambda world: read(world.installation)
+
+
+SUBJECTS: Mapping[str, LookUp] = {words: _of_system(read) for words, read in _READERS.items()}
+
+
+def leader_of(name: str) -> LookUp:
+    """The leader of the store that the profile calls so. Raises Unknown when it has none."""
+
+    def look_up(world: World) -> Leader:
+        store = world.the(Workload, name)
+        if not isinstance(store, Postgres | Redis):
+            raise Unknown(f"nobody leads the {name}")
+        return Leader(store)
+
+    return look_up

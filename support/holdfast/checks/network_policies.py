@@ -1,0 +1,352 @@
+"""Who can reach whom: the ways that every part needs, and those that must be closed to everybody else."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from typing import ClassVar
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown
+from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_ways
+from holdfast.kube import ApiError
+from holdfast.observer import install
+from holdfast.observer.probe_pods import ProbePod, ProbePods
+from holdfast.profiles.model import Postgres, Redis, Sentinel, Workload
+from holdfast.report.attach import attach_text
+from holdfast.scenario.inspection_results import Answers
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod
+
+_TRIED_S = 5.0  # seconds for one attempt on a way that is needed; the promise is shorter, so that lateness is seen
+_SILENT_S = 5.0  # seconds without an answer after which a way counts as closed; an open one answers in milliseconds
+_AT_ONCE = 6  # callers side by side: each starts a shell in its container
+_ALIVE_S = 5.0  # seconds for the observer's own question to what must be out of reach for others
+# What may be called beside the entries of the profile, as the owner calls it.
+SUPERVISOR, NAMES, PLATFORM = "database supervisor", "name service", "Kubernetes API"
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    """One thing that somebody tries to reach."""
+
+    part: str  # an entry of the profile, or one of the three above
+    way: Way
+    pod: str = ""  # the instance behind it, when it is one
+
+
+@dataclass(frozen=True, slots=True)
+class Caller:
+    """Somebody who tries."""
+
+    title: str  # for the reader
+    part: str  # an entry of the profile, or empty for a stranger
+    namespace: str
+    pod: str
+    container: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionAttempt:
+    """What came of one way that one caller tried."""
+
+    caller: Caller
+    target: Target
+    tried: Tried
+
+    def __str__(self) -> str:
+        return f"{self.caller.pod} -> {self.tried}"
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionAttempts(Answers):
+    """Everything that was tried."""
+
+    unserved: ClassVar[str] = "A part of the system cannot reach what it needs"
+    all: Sequence[ConnectionAttempt]
+
+    def trouble(self, limit: float) -> Sequence[str]:
+        """See Answers, in the language of whom was called. Raises Unknown when a way could not be tried."""
+        if not self.all:
+            return ["no way was tried"]
+        found = [text for one in self.all if (text := _unreached(one, limit))]
+        return found or _all_were_tried(self)
+
+    def __str__(self) -> str:
+        counts = {outcome: sum(one.tried.outcome is outcome for one in self.all) for outcome in Outcome}
+        return f"{len(self.all)} ways tried: " + ", ".join(f"{number} {outcome}" for outcome, number in counts.items())
+
+
+@dataclass(frozen=True, slots=True)
+class Callers:
+    """Who is going to try."""
+
+    all: Sequence[Caller]
+
+
+def try_every_needed_way(system: Installation) -> ConnectionAttempts:
+    """Every ready instance of every part tries all that its part needs, in the language of whom it calls.
+
+    Raises Unknown when a part has no ready instance, or a container cannot be entered.
+    """
+    pods = {part: _ready(system, part) for part, entry in system.profile.entries.items() if entry.reaches is not None}
+    wanted = [
+        (caller, [target for target in _needed(system, part, pods) if target.pod != caller.pod])
+        for part in pods
+        for caller in _callers(system, part, pods[part])
+    ]
+    return _all(system, wanted, try_ways, _TRIED_S)
+
+
+def strangers_outside(system: Installation) -> Callers:
+    """Four strangers: nobody's child, two in the colours of the shop, and one in the suite's own house."""
+    strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
+    outside = strangers.namespace()
+    observer = {"holdfast.dev/role": "observer"}
+    database, cache = next(iter(system.profile.postgres)), next(iter(system.profile.redis))
+    served = system.profile.site.workloads[-1]
+    disguise = {**_labels(system, database), **_labels(system, served)}
+    found = [
+        strangers.add("a stranger", outside, "plain"),
+        strangers.add(f"a stranger in the {served}'s colours", outside, "dressed", disguise | observer),
+        strangers.add(f"a stranger in the {cache}'s colours", outside, "disguised", _labels(system, cache)),
+        strangers.add("a stranger beside the observer", install.NAMESPACE, "neighbour"),
+    ]
+    strangers.wait(found)
+    return Callers([_as_caller(one) for one in found])
+
+
+def stranger_inside(system: Installation) -> Callers:
+    """One stranger in the shop's own space, free to call anybody: only the stores' own policies stand in the way."""
+    strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
+    found = strangers.add_free("a stranger inside the shop", system.namespace, "inside")
+    strangers.wait([found])
+    return Callers([_as_caller(found)])
+
+
+def try_every_inner_way(system: Installation, callers: Callers) -> ConnectionAttempts:
+    """Each caller tries every instance of stores and application, by address and by name.
+
+    Raises Unknown when a target does not even answer the observer: who is dead proves no policy.
+    """
+    targets = [*_store_targets(system), *_application_targets(system)]
+    return _knock(system, [(caller, targets) for caller in callers.all])
+
+
+def try_every_store(system: Installation, callers: Callers) -> ConnectionAttempts:
+    """Each caller tries every instance of every store, by address and by name."""
+    targets = _store_targets(system)
+    return _knock(system, [(caller, targets) for caller in callers.all])
+
+
+def try_what_is_not_needed(system: Installation) -> ConnectionAttempts:
+    """Every ready instance behind the entrance, and one of every other part, tries the stores that it does not need."""
+    targets = _store_targets(system)
+    wanted = []
+    for part, entry in system.profile.entries.items():
+        if entry.reaches is None:
+            continue
+        pods, needs = _ready(system, part), _reaches(system, part)
+        for caller in _callers(system, part, pods if part in system.profile.site.workloads[:1] else pods[:1]):
+            wanted.append((caller, [target for target in targets if target.part not in needs]))
+    return _knock(system, wanted)
+
+
+def _knock(system: Installation, wanted: Sequence[tuple[Caller, Sequence[Target]]]) -> ConnectionAttempts:
+    _demand_alive(system, {target.way: target for _, targets in wanted for target in targets if target.pod})
+    return _all(system, wanted, knock, _SILENT_S)
+
+
+def _demand_alive(system: Installation, targets: Mapping[Way, Target]) -> None:
+    def ask(target: Target) -> str:
+        if target.part == SUPERVISOR:
+            url = f"http://{target.way.host}:{target.way.port}/liveness"
+            status = system.observer.ask_http(url, within=_ALIVE_S).status
+            trouble = "" if status == 200 else f"answers {status or 'nothing'}"
+        else:
+            trouble = system.exchanges[target.part](target.way.host, _ALIVE_S)
+        return f"{target.way.name} {trouble}" if trouble else ""
+
+    with ThreadPoolExecutor(_AT_ONCE) as pool:
+        dead = [trouble for trouble in pool.map(ask, targets.values()) if trouble]
+    if dead:
+        raise Unknown(f"what is dead proves no protection; the observer, who may ask, found: {'; '.join(dead)}")
+
+
+Trying = Callable[..., list[Tried]]
+
+
+def _all(
+    system: Installation, wanted: Sequence[tuple[Caller, Sequence[Target]]], trying: Trying, within: float
+) -> ConnectionAttempts:
+    def attempt(one: tuple[Caller, Sequence[Target]]) -> list[ConnectionAttempt]:
+        caller, targets = one
+        ways = [target.way for target in targets]
+        try:
+            tried = trying(system.cluster, caller.namespace, caller.pod, caller.container, ways, within)
+        except ApiError as error:
+            raise Unknown(f"nothing could be tried from {caller.pod}: {error}") from error
+        return [ConnectionAttempt(caller, target, came) for target, came in zip(targets, tried, strict=True)]
+
+    with ThreadPoolExecutor(_AT_ONCE) as pool:
+        found = [one for several in pool.map(attempt, wanted) for one in several]
+    attach_text("Every way that was tried", "\n".join(map(str, found)))
+    return ConnectionAttempts(found)
+
+
+def _ready(system: Installation, part: str) -> list[Pod]:
+    pods = system.parts.ready_pods(part)
+    if not pods:
+        raise Unknown(f"no instance of the {part} is ready")
+    return pods
+
+
+def _labels(system: Installation, part: str) -> dict[str, str]:
+    """The labels by which a part is known: those of an instance that its selector names, in whatever form."""
+    named = re.findall(r"[\w./-]+", system.profile.entry(part).selector)
+    return {key: value for key, value in _ready(system, part)[0].labels.items() if key in named}
+
+
+def _callers(system: Installation, part: str, pods: Sequence[Pod]) -> list[Caller]:
+    container = system.profile.entry(part).container
+    return [Caller(f"the {part}", part, system.namespace, pod.name, container) for pod in pods]
+
+
+def _as_caller(stranger: ProbePod) -> Caller:
+    return Caller(stranger.title, "", stranger.namespace, stranger.name)
+
+
+def _reaches(system: Installation, part: str) -> set[str]:
+    """What a part may call; members of a database also call each other's supervisors, and the platform for the lock."""
+    entry, known = system.profile.entry(part), set(system.profile.entry(part).reaches or ())
+    return known | {SUPERVISOR, PLATFORM} if isinstance(entry, Postgres) and entry.patroni and part in known else known
+
+
+def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) -> list[Target]:
+    needs = _reaches(system, part)
+    some_name = next(iter(name for entry in system.profile.entries.values() for name in entry.services))
+    found = [Target(NAMES, Way(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
+    if PLATFORM in needs:
+        # Every cluster has this name; whoever runs in it may ask for the version.
+        found.append(Target(PLATFORM, Way(PLATFORM, "kubernetes.default", 443, "https", "/version")))
+    for name in sorted(needs & set(system.profile.entries)):
+        found += _ways_to(system, name, pods[name] if name in pods else _ready(system, name), inside=name == part)
+    return found
+
+
+def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bool) -> list[Target]:
+    """As clients call it: a store of several by each instance, everything else by its names. `inside`: from within."""
+    entry = system.profile.entry(name)
+    if isinstance(entry, Redis | Sentinel):
+        return [_at(pod, name, entry.port, "redis") for pod in pods]
+    if isinstance(entry, Postgres) and inside:
+        supervisors = [_at(pod, SUPERVISOR, entry.patroni.port, "http", "/liveness") for pod in pods if entry.patroni]
+        return [*supervisors, *(_at(pod, name, entry.port, "sql") for pod in pods)]
+    how: How = "sql" if isinstance(entry, Postgres) else "http"
+    return [_named(name, service, port, how, entry.health) for service, port in _published(entry)]
+
+
+def _published(entry: Workload) -> list[tuple[str, int]]:
+    return [(service, port) for service, ports in entry.services.items() for port in sorted(ports)]
+
+
+def _store_targets(system: Installation) -> list[Target]:
+    stores = [name for name, entry in system.profile.entries.items() if isinstance(entry, Postgres | Redis | Sentinel)]
+    return [target for name in stores for target in _inner_ways_to(system, name)]
+
+
+def _application_targets(system: Installation) -> list[Target]:
+    return _inner_ways_to(system, system.profile.site.workloads[-1])
+
+
+def _inner_ways_to(system: Installation, name: str) -> list[Target]:
+    """Every instance by its address, and every Service by its full name, as a stranger would try."""
+    entry, pods = system.profile.entry(name), _ready(system, name)
+    found = [_at(pod, name, entry.port) for pod in pods]
+    if isinstance(entry, Postgres) and entry.patroni:
+        found += [_at(pod, SUPERVISOR, entry.patroni.port) for pod in pods]
+    return found + [_named(name, f"{service}.{system.namespace}", port) for service, port in _published(entry)]
+
+
+def _at(pod: Pod, part: str, port: int, how: How = "http", path: str = "/") -> Target:
+    return Target(part, Way(f"{pod.name}:{port}", pod.ip, port, how, path), pod.name)
+
+
+def _named(part: str, name: str, port: int, how: How = "http", path: str = "/") -> Target:
+    return Target(part, Way(f"{name}:{port}", name, port, how, path))
+
+
+def _all_were_tried(attempts: ConnectionAttempts) -> list[str]:
+    invalid = [str(one) for one in attempts.all if one.tried.outcome is Outcome.INVALID]
+    if invalid:
+        raise Unknown(f"some ways could not be tried, so nothing is known of them: {'; '.join(invalid)}")
+    return []
+
+
+def _unreached(one: ConnectionAttempt, limit: float) -> str:
+    if one.tried.outcome is Outcome.INVALID:
+        return ""
+    if one.tried.outcome is Outcome.ANSWERED and _speaks(one.target.way.how, one.tried.said):
+        return f"{one} is late" if one.tried.seconds > limit else ""
+    if one.caller.part == one.target.part:
+        return f"{one.target.part}s cannot reach each other: {one}"
+    return f"{one.caller.title} cannot reach the {one.target.part}: {one}"
+
+
+def _speaks(how: How, said: str) -> bool:
+    """Whether an answer is one of the protocol that was asked in."""
+    match how:
+        case "sql":
+            return said in ("S", "N")  # encryption is offered, or not
+        case "redis":
+            return said.startswith(("+PONG", "-NOAUTH"))
+        case "http":
+            return said == "200"
+        case "https":
+            return said in ("200", "401", "403")  # who refuses to tell was reached
+    return bool(said)
+
+
+def are_closed() -> ComplaintMatcher[ConnectionAttempts]:
+    """Matches when not a single way was open. Raises Unknown when one could not be tried."""
+
+    def complaints(attempts: ConnectionAttempts) -> list[str]:
+        if not attempts.all:
+            return ["no way was tried"]
+        opened = [_opened(one) for one in attempts.all if one.tried.outcome is Outcome.ANSWERED]
+        return opened or _all_were_tried(attempts)
+
+    return without_complaints("not one way open", complaints)
+
+
+def _opened(one: ConnectionAttempt) -> str:
+    where = " from outside the shop" if not one.caller.part and "inside" not in one.caller.title else ""
+    return f"the {one.target.part} can be reached{where} by {one.caller.title}: {one}"
+
+
+# Who tries to reach what, by the words of the features.
+_PARTS = "all parts"
+_STRANGERS: Mapping[str, Callable[[Installation], Callers]] = {
+    "unknown programs outside the system": strangers_outside,
+    "unknown programs inside the system": stranger_inside,
+}
+_PREY: Mapping[str, Callable[[Installation, Callers], ConnectionAttempts]] = {
+    "the database and the cache": try_every_store,
+    "the database, the cache and the application": try_every_inner_way,
+}
+_NEEDS: Mapping[str, Callable[[Installation], ConnectionAttempts]] = {
+    "what they need": try_every_needed_way,
+    "the databases and caches that they do not need": try_what_is_not_needed,
+}
+CALLERS, TARGETS = (_PARTS, *_STRANGERS), (*_PREY, *_NEEDS)
+
+
+def try_to_reach(system: Installation, callers: str, targets: str) -> ConnectionAttempts:
+    """Everything that these callers try. Raises Unknown when nobody knows it, such as what unknown programs need."""
+    if callers in _STRANGERS and targets in _PREY:
+        return _PREY[targets](system, _STRANGERS[callers](system))
+    if callers == _PARTS and targets in _NEEDS:
+        return _NEEDS[targets](system)
+    raise Unknown(f"no step knows how {callers} could try to reach {targets}")

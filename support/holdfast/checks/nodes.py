@@ -1,0 +1,258 @@
+"""A machine is lost that carries instances of everything but the database's leader: who is served, and what moves."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.faults.nodes import NodePowerOff
+from holdfast.kube import Json, control_plane
+from holdfast.kube.workloads import claims_of
+from holdfast.observer import recovery_budget
+from holdfast.observer.verdicts import Measurement, Verdict, measure
+from holdfast.profiles import model
+from holdfast.report.attach import attach_figures
+from holdfast.scenario.fault_injection import injector, node_faults, shaken_by_loss_of, warm_up
+from holdfast.scenario.incident import Incident, PodUsage
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import THROUGH
+from holdfast.scenario.workloads import PartState, Pod, Workload
+from holdfast.scenario.world import World
+from holdfast.stores.postgres import failures
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.workloads.replacement import await_full_number
+
+_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+_MOVES = 4  # instances that are replaced until one has come to the machine
+_LOOKED = 50  # looks at each entrance before the fault without which nothing is said: five seconds at ten a second
+_NODE_BACK_S = 400.0  # a machine gets its power back then at the latest, also when the suite has died
+
+
+@dataclass(frozen=True, slots=True)
+class Node:
+    """The machine that is to be lost."""
+
+    name: str
+    pods: Mapping[str, Sequence[Pod]]  # its instances of everything that it should carry, by the profile's names
+
+    @property
+    def lacking(self) -> list[str]:
+        """What it should carry and does not."""
+        return [name for name, pods in self.pods.items() if not pods]
+
+    def __str__(self) -> str:
+        return f"{self.name} with {', '.join(pod.name for pods in self.pods.values() for pod in pods)}"
+
+
+@dataclass(slots=True)
+class LostNode(Incident):
+    """What is known of the loss; the leader is that of the database, if there is one, on another machine."""
+
+    node: Node
+    entrances: Sequence[str] = field(kw_only=True)  # machines whose entrance is left
+
+    def looks(self) -> Mapping[str, Measurement]:
+        """How long each entrance that is left was away."""
+        if not self.entrances:  # customers ask a Service
+            return {}
+        self.traffic.stop_all()
+        run = self.traffic.others[-1]
+        since = run.marks[self.injection.before]
+        return {name: measure(run.journal, f"{THROUGH}-{name}", since) for name in self.entrances}
+
+    def decide(self, seen: Measurement, limit: float) -> Verdict:
+        """The worst of what customers got, at whatever entrance."""
+        looks = {f"looks through {name}": one.judge(limit, _LOOKED) for name, one in self.looks().items()}
+        return worst_of({self.traffic.leading: seen.judge(limit), **looks})
+
+    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """What served the website on this machine alone."""
+        del seen, limit
+        before = {name: self.instances.get(name, ()) for name in self.system.serving}
+        alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
+        return [*(f"every instance was on the lost machine: {name}" for name in alone), *self.causes]
+
+    def figures(self, limit: float) -> Sequence[PodUsage]:
+        """What was seen at each entrance."""
+        del limit
+        bounds = {name: one.bounds for name, one in self.looks().items()}
+        return [(f"looks through {name}", f"{one.lower:.2f} to {one.upper:.2f} s") for name, one in bounds.items()]
+
+
+def node_to_lose(world: World) -> Node:
+    """A machine without control plane and database leader that carries an instance of everything else.
+
+    Where there is none, the leader role is handed over as planned, or instances are replaced until one has come to the
+    machine. Raises Unknown when that does not help.
+    """
+    wanted = _spread(world.installation)
+    found = sorted(_nodes(world.installation, wanted), key=lambda one: len(one.lacking))
+    if not found:
+        raise Unknown("there is no machine that may fail")
+    leader = world.installation.database.leading_pod()
+    whole = [one for one in found if not one.lacking]
+    free = [one for one in found if one.name != leader.node]
+    chosen = next((one for one in whole if one.name != leader.node), None) or next(iter(whole or free), found[0])
+    if chosen.name == leader.node:
+        failures.hand_over(world, {leader.node})
+    return _filled(world, chosen)
+
+
+def _filled(world: World, chosen: Node) -> Node:
+    """The machine with an instance of everything that it should carry."""
+    for name in chosen.lacking:
+        _bring(world, name, chosen.name)
+    return next(one for one in _nodes(world.installation, list(chosen.pods)) if one.name == chosen.name)
+
+
+def _carry_every_part(world: World) -> None:
+    world.things.put(node_to_lose(world))
+
+
+def _carry_website(world: World) -> None:
+    """Whatever else is on the machine is lost with it; one without the leader of a database is taken first."""
+    system = world.installation
+    leading = {one.leading_pod().node for one in system.components if isinstance(one, Postgres)}
+    found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading, len(one.lacking)))
+    if not found:
+        raise Unknown("there is no machine that may fail")
+    world.things.put(_filled(world, found[0]))
+
+
+# What a machine that may fail can be made to carry, by the words of the features.
+LOADS: Mapping[str, Callable[[World], None]] = {
+    "the leading database": failures.leader_off_control_plane,
+    "an instance of every part": _carry_every_part,
+    "an instance of the website": _carry_website,
+}
+
+
+def _spread(system: Installation) -> list[str]:
+    """Everything that has several instances, and that customers need.
+
+    Members of a database and Sentinels are spread over all machines anyway.
+    """
+    spread = (model.Postgres, model.Sentinel)
+    return [name for name, one in system.profile.entries.items() if one.least > 1 and not isinstance(one, spread)]
+
+
+def _nodes(system: Installation, wanted: Sequence[str]) -> list[Node]:
+    """Machines that may fail, with what they carry of this."""
+    bodies = system.cluster.list("nodes")
+    names = [body["metadata"]["name"] for body in bodies if _CONTROL_PLANE not in body["metadata"].get("labels", {})]
+    ready = {name: system.parts.ready_pods(name) for name in wanted}
+    return [
+        Node(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})
+        for node in sorted(names)
+    ]
+
+
+def _bring(world: World, name: str, node: str) -> None:
+    """Replaces instances on other machines, one by one, until one runs on this machine."""
+    workload = world.the(Workload, name)
+    for _ in range(_MOVES):
+        pods = workload.ready_pods()
+        if any(pod.node == node for pod in pods):
+            return
+        injector(world).once(workload.lost(pods[0]), [pods[0]])
+        await_full_number(world, name)
+    if all(pod.node != node for pod in workload.ready_pods()):
+        raise Unknown(f"no instance of {name} has come to {node}: nothing would be lost with it")
+
+
+def cut_power(world: World) -> LostNode:
+    """The machine loses its power, with customers at every entrance that is left."""
+    system, traffic, node = world.installation, world.traffic, world.things.get(Node)
+    entrances = {name: address for name, address in system.entrances.items() if name != node.name}
+    left = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in entrances.items()}  # as probes are called
+    warm_up(world)
+    traffic.look_through(left)
+    for name in left:
+        traffic.others[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
+    leader = system.database.leading_pod() if system.profile.postgres else None
+    if node.lacking or (leader and leader.node == node.name):
+        raise Unknown(f"{node.name} carries the leader {leader}, or lacks {', '.join(node.lacking)}")
+    bar = recovery_budget.parts_replaced(
+        control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
+    )
+    incident = LostNode(world, traffic, leader, node, entrances=list(left))
+    fault = NodePowerOff(node_faults(world), node.name, _NODE_BACK_S)
+    return incident.strike(fault, bar, shaken_by_loss_of(system, node.name))
+
+
+@dataclass(frozen=True, slots=True)
+class Moved:
+    """Where the parts are that are bound to no machine, and which parts wait for theirs."""
+
+    states: Sequence[PartState]
+    node: str
+    staying: Sequence[str]  # instances that Kubernetes leaves on the lost machine, and why
+    waiting: Sequence[str]  # instances bound to it by what they store
+
+    def __str__(self) -> str:
+        counts = [f"{one.name} {len(_elsewhere(one, self.node))}/{one.wanted}" for one in self.states]
+        return f"{', '.join(counts)}; waiting for the machine: {', '.join(self.waiting) or 'none'}"
+
+
+def _elsewhere(state: PartState, node: str) -> list[Pod]:
+    return [pod for pod in state.ready if pod.node != node]
+
+
+def demand_moved(world: World) -> None:
+    """Raises Broken unless every part that is bound to no machine has its number elsewhere, as the settings allow."""
+    incident = LostNode.of(world)
+    allowed = incident.bar
+    reason = f"Parts of a lost machine were not replaced elsewhere within {allowed.seconds:g} s ({allowed})"
+    seen = world.eventually(lambda _: _look(incident), are_elsewhere(), incident.left(allowed.seconds), reason)
+    took = SYSTEM_CLOCK.now() - incident.at
+    waiting = ", ".join(seen.waiting) or "none"
+    carried = f"power of {incident.node} cut"
+    attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the machine", waiting, carried)])
+
+
+def _look(incident: LostNode) -> Moved:
+    system, name = incident.system, incident.node.name
+    bodies = {word: system.parts.bodies(word) for word in system.profile.entries}
+    bound = {word for word, found in bodies.items() if any(map(claims_of, found))}
+    free = [word for word in bodies if word not in bound]
+    here = {word: [one for one in found if one["spec"].get("nodeName") == name] for word, found in bodies.items()}
+    waiting = [str(one["metadata"]["name"]) for word in bound for one in here[word]]
+    staying = [_why_it_stays(one) for word in free for one in here[word] if "deletionTimestamp" not in one["metadata"]]
+    return Moved([system.parts.state(word) for word in free], name, staying, sorted(waiting))
+
+
+def _why_it_stays(body: Json) -> str:
+    name = body["metadata"]["name"]
+    for toleration in body["spec"].get("tolerations", []):
+        if toleration.get("key") == "node.kubernetes.io/unreachable" and toleration.get("effect") == "NoExecute":
+            span = toleration.get("tolerationSeconds")
+            return f"{name} tolerates the loss {'for ever' if span is None else f'for {span} s'}"
+    return f"{name} tolerates the loss as the platform has it"
+
+
+def are_elsewhere() -> ComplaintMatcher[Moved]:
+    """Matches when every part that is bound to no machine has its full number on other machines."""
+
+    def complaints(seen: Moved) -> list[str]:
+        if not seen.states:
+            return ["no part was found that could move"]
+        counts = [(one, len(_elsewhere(one, seen.node))) for one in seen.states]
+        found = [
+            f"{one.title} has {count} of {one.wanted} instances on other machines"
+            for one, count in counts
+            if count < one.wanted
+        ]
+        staying = [f"instances stay assigned to the lost machine: {'; '.join(seen.staying)}"] if seen.staying else []
+        return [*staying, *found] if found else []
+
+    return without_complaints("the full number of every movable part on other machines", complaints)
+
+
+def worst_of(judged: Mapping[str, Verdict]) -> Verdict:
+    """Broken when one is, else the first doubt, else kept."""
+    order = ["broken", "invalid", "unknown", "inconclusive", "kept"]
+    name, worst = min(judged.items(), key=lambda one: order.index(one[1].kind))
+    return Verdict(worst.kind, f"{name}: {worst.reason}")

@@ -1,0 +1,397 @@
+"""What customers got while something was done to their system: failures, refusals, instances in service."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from math import inf
+
+from holdfast.autoscaler.latency import read_latency
+from holdfast.autoscaler.load_peak import LoadPeakStory
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.observer.attempts import Attempt, Journal, unwatched
+from holdfast.observer.verdicts import service
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import DENSE, INSTANCES, Traffic
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast.web.causes import why_turned_away
+from holdfast.workloads import fault_window, rollout
+from holdfast.workloads.replacement import Deletion, Taken, await_full_number
+
+# Requests without which nothing is said.
+_DURING_GROWTH = 1000  # a tenth of a percent of them is one
+_KNOWN_SHARE = 95  # percent: the observer computes the time in which so many were served
+_SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it
+_UNAVAILABLE = 503
+_SHOWN = 3  # different answers that show the pattern
+SERVED = "served"  # whoever had an answer, in the place of the name of a group
+
+
+@dataclass(frozen=True, slots=True)
+class Served:
+    """What customers got from the moment on at which something was done to their system."""
+
+    requests: int
+    failed: int
+    told: Sequence[str]  # what those were told who got nothing
+    p95: float  # seconds in which 95 % of the others were served
+    needed: int  # requests without which nothing is said
+    causes: Sequence[str] = ()  # what was wrong meanwhile
+    hidden: Sequence[str] = ()  # what breaks the promise although another instance has helped out
+    gap: float = 0.0  # longest time in which nobody was served, in seconds
+    pause: float = 0.0  # longest time in which nobody asked, in seconds
+    waited: Sequence[float] = ()  # seconds, of each who was served, the shortest first; empty: only `p95` is known
+    groups: Mapping[str, Served] = field(default_factory=dict)  # the same of each group that is judged alone
+    effect: fault_window.FaultWindow | None = None  # the requests while instances came and went
+    # With those who came only then. A share is taken without them: they would make that time weigh more.
+    with_dense: Served | None = None
+
+    @property
+    def everybody(self) -> Served:
+        """The figures of all customers, whenever they came."""
+        return self.with_dense or self
+
+    def within(self, percent: float) -> float:
+        """Seconds in which so many of those who were served had their answer. Raises Unknown when nobody knows it."""
+        if self.waited:
+            return self.waited[min(len(self.waited) - 1, int(len(self.waited) * percent / 100))]
+        if percent != _KNOWN_SHARE:
+            raise Unknown(f"the time is known in which {_KNOWN_SHARE} % were served, not {percent:g} %")
+        return self.p95
+
+    def __str__(self) -> str:
+        return f"{self.failed} of {self.requests} failed, 95 % within {self.p95:.2f} s"
+
+
+def served(world: World) -> Served:
+    """Ends the customers and reads what they got. Raises Unknown when the observer did not keep its own pace."""
+    known = world.things.find(Served)
+    if known is None:
+        known = _read(world)
+        world.things.put(known)  # nothing can change any more
+    return known
+
+
+def _read(world: World) -> Served:
+    if world.things.find(LoadPeakStory):
+        return _during_growth(world)
+    incident = world.find_incident(Incident)
+    if incident and (world.things.find(Taken) is None or incident.traffic.journal):
+        return _during(incident)
+    return _since_taken(world, world.things.get(Taken))
+
+
+def _during_growth(world: World) -> Served:
+    seen = read_latency(world)
+    told = [str(one) for one in seen.failures[:_SHOWN]]
+    # A front that asks the next instance hides it until all are busy.
+    hidden = [f"{name} was in service before anybody listened there" for name in seen.absent]
+    return Served(seen.requests, len(seen.failures), told, seen.p95, _DURING_GROWTH, seen.troubles, hidden)
+
+
+def _during(incident: Incident) -> Served:
+    """From the fault until some seconds after its end, or until an earlier verdict has ended the customers."""
+    if incident.traffic.journal is None:
+        incident.await_end()
+    traffic, journal = incident.traffic, incident.traffic.stop()
+    attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
+    if journal.interrupted:
+        raise Unknown(f"the customers were interrupted: {journal.end_reason}")
+    causes = taken_out(incident).complaints() if isinstance(incident, MasterFailover) else ()
+    return _served(traffic, attempts, incident.fault, traffic.needed_in_failure, causes)
+
+
+def _since_taken(world: World, taken: Taken) -> Served:
+    """From the first instance that was taken away until the last one is replaced and enough customers have come."""
+    traffic, deletion = world.traffic, world.things.find(Deletion)
+    if deletion:
+        await_full_number(world, deletion.part)
+    over = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
+    _await_requests(world, taken)
+    rollback = fault_window.roll_back(world)
+    journal = traffic.stop()
+    steady, dense = _of_groups(traffic, journal) or journal.attempts(), traffic.attempts(DENSE)
+    attempts, pause = [*steady, *dense], _longest_pause(traffic)
+    told = {f"status {one.status}: {one.error}" for one in attempts if one.start >= taken.since and not one.ok}
+    causes = [*why_turned_away(world, told), *fault_window.of_rollback(attempts, rollback)]
+    seen = _served(traffic, steady, taken.since, taken.needed, causes, pause)
+    if not taken.by_fault:
+        return seen
+    effect = fault_window.count(traffic, attempts, taken.since, min(over, rollback))
+    everybody = _served(traffic, attempts, taken.since, taken.needed, causes, pause) if dense else None
+    return replace(seen, effect=effect, with_dense=everybody)
+
+
+def _of_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
+    return [traffic.noticed(one) for name in traffic.groups for one in journal.attempts(name)]
+
+
+def _served(
+    traffic: Traffic,
+    attempts: Sequence[Attempt],
+    since: float,
+    needed: int,
+    causes: Sequence[str],
+    pause: float = 0.0,
+) -> Served:
+    """The figures of all attempts from a moment on, and of each group of customers."""
+
+    def figures(some: Sequence[Attempt], needed: int) -> Served:
+        found = service(some, since, max((one.start for one in some), default=since))
+        told = [f"{count} x {text}" for text, count in found.errors.items()]
+        why = [*causes, *traffic.explain(found.errors)]
+        seen = Served(found.attempts, found.failed, told, found.p95, needed, why, gap=found.longest_gap, pause=pause)
+        return replace(seen, waited=found.waited)
+
+    names = sorted(set(traffic.groups.values()))
+    groups = {whose: [one for one in attempts if traffic.groups.get(one.probe) == whose] for whose in names}
+    alone = {whose: figures(some, needed // len(names)) for whose, some in groups.items()}
+    return replace(figures(attempts, needed), groups=alone)
+
+
+def _await_requests(world: World, taken: Taken) -> None:
+    traffic, needed = world.traffic, taken.needed
+
+    def count(_: Deadline) -> int:
+        """Where there are groups, each must have made its share."""
+        made = Counter(traffic.groups.get(one.probe, "") for one in traffic.run.attempts() if one.start >= taken.since)
+        shares = [made[whose] for whose in {*traffic.groups.values()} or {""}]
+        return min(shares) * len(shares)
+
+    enough: ComplaintMatcher[int] = without_complaints(
+        f"{needed} requests", lambda seen: [] if seen >= needed else [f"{seen} requests so far"]
+    )
+    within = needed / sum(traffic.run.journal.rates.values()) + world.suite.limits.settle
+    world.eventually(count, enough, within, "The customers did not make enough requests", must_take_it=True)
+
+
+def _longest_pause(traffic: Traffic) -> float:
+    """Seconds for which the observer did not ask, at worst. Raises Unknown when it was too late too often."""
+    journal = traffic.stop()
+    seen = {name: unwatched(journal.attempts(name), 1 / rate) for name, rate in journal.rates.items()}
+    late = [f"{name}: {one}" for name, one in seen.items() if one.too_much]
+    if journal.interrupted or late:
+        raise Unknown(f"the observer itself was late or interrupted ({', '.join(late) or journal.end_reason})")
+    return max(one.longest for one in seen.values())
+
+
+def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
+    """Matches when at most so many percent of the customers got nothing. Raises Unknown when there were too few."""
+
+    def complaints(seen: Served) -> list[str]:
+        _demand_enough(seen)
+        found, counted = list(seen.hidden), seen if percent else seen.everybody
+        if counted.failed * 100 > percent * counted.requests:
+            found = [f"{counted.failed} of {counted.requests} requests failed: {'; '.join(counted.told)}", *found]
+        return [*counted.causes, *found] if found else []
+
+    return _proved(f"at most {percent:g} % of the requests failed", _of_each_group(complaints))
+
+
+def _proved(promise: str, judge: Callable[[Served], list[str]]) -> ComplaintMatcher[Served]:
+    """A failure counts however few requests met the fault; the absence of one does not."""
+
+    def complaints(seen: Served) -> list[str]:
+        found = judge(seen)
+        if seen.effect and not found:
+            seen.effect.demand_enough()
+        return found
+
+    return without_complaints(promise, complaints)
+
+
+def _of_each_group(judge: Callable[[Served], list[str]], whose: str = SERVED) -> Callable[[Served], list[str]]:
+    """What speaks against each group of customers, or against this one: none may hide behind another."""
+
+    def complaints(seen: Served) -> list[str]:
+        if whose not in (SERVED, *seen.groups):
+            raise Unknown(f"nobody knows who the {whose} customers are")
+        chosen = {name: one for name, one in seen.groups.items() if whose in (SERVED, name)}
+        return [f"{name} customers: {text}" for name, one in chosen.items() for text in judge(one)]
+
+    return lambda seen: complaints(seen) if seen.groups or whose != SERVED else judge(seen)
+
+
+def were_served_within(share: float, seconds: float, whose: str = SERVED) -> ComplaintMatcher[Served]:
+    """Matches when `share` percent of those who were served had their answer in time.
+
+    `whose`: the group that is meant; SERVED stands for everybody, and each group is judged alone.
+    """
+
+    def complaints(seen: Served) -> list[str]:
+        _demand_enough(seen)
+        took = seen.within(share)
+        late = sum(one > seconds for one in seen.waited)
+        slow = [f"{late} of {len(seen.waited)} requests took longer than {seconds * 1000:g} ms"] if late else []
+        return [] if took <= seconds else [*seen.causes, *slow, f"{share:g} % of the requests took up to {took:.2f} s"]
+
+    return _proved(f"{share:g} % within {seconds:g} s", _of_each_group(complaints, whose))
+
+
+def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
+    """Matches when somebody was served at least every so many seconds. Raises Unknown when nobody asked for longer."""
+
+    def complaints(seen: Served) -> list[str]:
+        _demand_enough(seen)
+        if seen.gap <= seconds:
+            return []
+        if seen.gap - seen.pause <= seconds:
+            raise Unknown(f"nobody was answered for {seen.gap:.2f} s, nobody asked for {seen.pause:.2f} s")
+        return [f"nobody was answered for {seen.gap:.2f} s"]
+
+    return _proved(f"somebody served at least every {seconds:g} s", complaints)
+
+
+def _demand_enough(seen: Served) -> None:
+    if seen.requests < seen.needed:
+        raise Unknown(f"only {seen.requests} of {seen.needed} requests were made")
+
+
+@dataclass(frozen=True, slots=True)
+class Waits:
+    """How long customers usually waited, in seconds: before something that lasted, and meanwhile."""
+
+    before: float
+    meanwhile: float
+    turned_away: str = ""  # how many got nothing meanwhile, when they were so many that the others tell little
+
+    def __str__(self) -> str:
+        return f"{self.before * 1000:.0f} ms before, {self.meanwhile * 1000:.0f} ms meanwhile"  # milliseconds
+
+
+def waits(incident: Incident) -> Waits:
+    """Medians of what was answered. Raises Unknown when there were too few customers."""
+    incident.await_end()
+    journal, ends = incident.traffic.stop(), incident.in_effect + incident.injection.fault.seconds
+    attempts = journal.attempts(incident.traffic.leading)
+    before = service(attempts, journal.steady_since, incident.fault)
+    meanwhile = service(attempts, incident.in_effect, ends)
+    if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.needed_in_failure:
+        raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
+    if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the others tells how long most of them waited
+        return Waits(before.p50, meanwhile.p50)
+    told = f"{meanwhile.failed} of {meanwhile.attempts} customers got nothing: {next(iter(meanwhile.errors))}"
+    return Waits(before.p50, meanwhile.p50, told)
+
+
+def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:
+    """Matches when customers waited so much longer meanwhile, in seconds."""
+
+    def complaints(seen: Waits) -> list[str]:
+        if seen.turned_away:
+            return [seen.turned_away]
+        return [] if least <= seen.meanwhile - seen.before <= most else [str(seen)]
+
+    return without_complaints(f"{least:g} to {most:g} s longer", complaints)
+
+
+@dataclass(frozen=True, slots=True)
+class Refusals:
+    """The sales that were not confirmed, and how the customers learnt of it."""
+
+    attempts: Sequence[Attempt]
+
+    def __str__(self) -> str:
+        return f"{len(self.attempts)} sales not confirmed"
+
+
+def refusals(incident: Incident) -> Refusals:
+    """Every sale from the fault on that was not confirmed. Raises Unknown when there was none: nothing was broken."""
+    traffic = incident.traffic
+    traffic.stop_all()
+    attempts = traffic.attempts(traffic.leading, INSTANCES)
+    found = [one for one in attempts if not one.ok and one.end >= incident.fault]
+    if not found:
+        raise Unknown("every sale was confirmed all the time: nobody had to be refused")
+    return Refusals(found)
+
+
+def are_clear(limit: float) -> ComplaintMatcher[Refusals]:
+    """Matches when each was refused with 503 and a reason, in time."""
+
+    def complaints(seen: Refusals) -> list[str]:
+        answered = [one for one in seen.attempts if one.status]
+        silent = [one for one in seen.attempts if not one.status]
+        late = [one.seconds for one in answered if one.seconds > limit + _SLACK_S]
+        unclear = [f"{one.status} {one.error}" for one in answered if not _clear(one)]
+        found = [f"{len(silent)} customers got no answer: {silent[0].error}"] if silent else []
+        found += [f"{len(late)} customers waited for up to {max(late):.1f} s"] if late else []
+        shown = "; ".join(sorted(set(unclear))[:_SHOWN])
+        return found + ([f"{len(unclear)} customers were refused without a reason: {shown}"] if unclear else [])
+
+    return without_complaints(f"every refusal with its reason within {limit:g} s", complaints)
+
+
+def _clear(attempt: Attempt) -> bool:
+    return attempt.status == _UNAVAILABLE and '"error"' in attempt.error and '"reason"' in attempt.error
+
+
+@dataclass(frozen=True, slots=True)
+class TakenOut:
+    """Instances of the application that did not receive requests all the time."""
+
+    names: Sequence[str]
+    of: int
+
+    def complaints(self) -> list[str]:
+        """How many, and why that is wrong."""
+        if not self.names:
+            return []
+        if len(self.names) == self.of:
+            return ["all instances taken out of service because the cache was away"]
+        return [f"{len(self.names)} of {self.of} instances taken out of service while the cache was away"]
+
+
+def taken_out(incident: Incident) -> TakenOut:
+    """Instances that are gone, not ready, or ready since another moment than before the fault."""
+    before, now = _before_and_now(incident, incident.system.application)
+    return TakenOut([pod.name for pod in before if _since(now, pod) != pod.ready_since], len(before))
+
+
+def _since(now: dict[str, Pod], pod: Pod) -> str:
+    return now[pod.uid].ready_since if pod.uid in now else "gone"
+
+
+def never_taken_out() -> ComplaintMatcher[TakenOut]:
+    """Matches when every instance was in service all the time; no instance at all proves nothing."""
+
+    def complaints(seen: TakenOut) -> list[str]:
+        return seen.complaints() if seen.of else ["there was no instance in service before the fault"]
+
+    return without_complaints("every instance in service all the time", complaints)
+
+
+@dataclass(frozen=True, slots=True)
+class Lives:
+    """Instances of before: which of them are not the same any more."""
+
+    number: int
+    changed: Sequence[str]
+
+
+def lives(incident: Incident, part: str) -> Lives:
+    """The instances of a part before the fault, and the ones of now."""
+    before, now = _before_and_now(incident, part)
+    return Lives(
+        len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
+    )
+
+
+def _before_and_now(incident: Incident, part: str) -> tuple[Sequence[Pod], dict[str, Pod]]:
+    now = {pod.uid: pod for pod in incident.system.parts.pods(part)}
+    return incident.instances.get(part, ()), now
+
+
+def are_the_same() -> ComplaintMatcher[Lives]:
+    """Matches when every instance of before is there in the same life."""
+
+    def complaints(seen: Lives) -> list[str]:
+        if not seen.number:
+            raise Unknown("no instance was there before the fault")
+        return [f"{name} was restarted or replaced" for name in seen.changed]
+
+    return without_complaints("every instance in the same life as before", complaints)

@@ -1,0 +1,224 @@
+"""Volumes of the stores: agreed claims, bound, and really under the data of a living instance."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown
+from holdfast.checks.cold_start import not_persistent
+from holdfast.clients.sql import QuestionFailed
+from holdfast.kube import Json
+from holdfast.kube.workloads import claims_of, is_finished
+from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.profiles import Profile
+from holdfast.profiles.model import Postgres, Redis, Sentinel, Volume, Workload
+from holdfast.quota.quota import amount
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod, read_pod
+
+_WRITE_AHEAD_LOG = "pg_wal"  # may be moved elsewhere by a link, and is as precious as the rest
+
+
+@dataclass(frozen=True, slots=True)
+class DataFolder:
+    """Where a running store keeps its data, and the mount that this folder really lies on."""
+
+    folder: str
+    mount: str
+
+
+@dataclass(frozen=True, slots=True)
+class Used:
+    """One instance of a store that mounts a claim."""
+
+    pod: str
+    ready: bool
+    mounts: Sequence[str]  # where its container has the claim
+    folders: Sequence[DataFolder]
+
+
+@dataclass(frozen=True, slots=True)
+class Claim:
+    """One agreed claim beside what is there."""
+
+    part: str  # the profile's word
+    name: str
+    size: str
+    path: str
+    body: Json | None
+    users: Sequence[Used]
+
+    def complaints(self) -> list[str]:
+        """What is wrong; empty when a ready instance has its data on this claim."""
+        lost = f"{self.part} data is not on a persistent volume"
+        if self.body is None:
+            return [f"{lost}: claim {self.name} is missing"]
+        found = self._of_the_claim(self.body)
+        ready = [one for one in self.users if one.ready]
+        if not ready:
+            return [*found, f"{lost}: claim {self.name} is mounted by no ready instance"]
+        if len(self.users) > 1:
+            found.append(f"claim {self.name} is shared by {', '.join(one.pod for one in self.users)}")
+        for one in ready:
+            if self.path not in one.mounts:
+                found.append(f"{lost}: {one.pod} has {self.name} at {', '.join(one.mounts) or 'no place'}")
+            wrong = [folder for folder in one.folders if folder.mount not in one.mounts]
+            found += [f"{lost}: {folder.folder} of {one.pod} lies on {folder.mount}" for folder in wrong]
+            found += [] if one.folders else [f"nobody knows where {one.pod} keeps its data"]
+        return found
+
+    def _of_the_claim(self, body: Json) -> list[str]:
+        status, spec = body.get("status", {}), body["spec"]
+        found = [] if status.get("phase") == "Bound" else [f"claim {self.name} is {status.get('phase')}"]
+        found += [f"claim {self.name} is being removed"] if "deletionTimestamp" in body["metadata"] else []
+        asked = str(spec.get("resources", {}).get("requests", {}).get("storage", "0"))
+        given = str(status.get("capacity", {}).get("storage", "0"))
+        if amount(asked) != amount(self.size) or amount(given) < amount(self.size):
+            found.append(f"claim {self.name} has {given} of {asked}, agreed are {self.size}")
+        return found
+
+
+@dataclass(frozen=True, slots=True)
+class Claims:
+    """All agreed claims, the claims of the namespace that nobody mounts, and stores for which none was agreed."""
+
+    claims: Sequence[Claim]
+    unused: Sequence[str]
+    without: Sequence[str] = ()  # names in the profile
+    lost: Sequence[str] = ()  # what of a database would end with its instances, where no volume was agreed
+
+    def __str__(self) -> str:
+        return f"{len(self.claims)} claims"
+
+
+def read_claims(system: Installation) -> Claims:
+    """Every agreed claim with its users; a database needs one all the same where none was agreed.
+
+    Raises Unknown when the profile has no such database, and does not say which claims are agreed.
+    """
+    unsaid = [word for word, part in system.profile.postgres.items() if not part.volume]
+    silent = unsaid and not any(part.volume for part in system.profile.entries.values())
+    agreed = [] if silent else agreed_claims(system.profile)
+    bodies = {
+        body["metadata"]["name"]: body for body in system.cluster.list("persistentvolumeclaims", system.namespace)
+    }
+    pods = system.cluster.list("pods", system.namespace)
+    running = [body for body in pods if not is_finished(body)]
+    claims = [
+        Claim(word, name, volume.size, volume.path, bodies.get(name), _users(system, word, name, running))
+        for word, name, volume in agreed
+    ]
+    mounted = {name for body in running for name in claims_of(body).values()}
+    stores = [word for word, part in system.profile.entries.items() if isinstance(part, Postgres | Redis | Sentinel)]
+    without = [word for word in stores if not system.profile.entry(word).volume and word not in unsaid]
+    unused = sorted(set(bodies) - mounted) if agreed else []
+    return Claims(claims, unused, without, _lost(system, bodies) if unsaid else [])
+
+
+def _lost(system: Installation, claims: Mapping[str, Json]) -> list[str]:
+    """What is wrong with the volumes of the only database: its data lies on none, a shared one, or one that goes."""
+    bodies, least = system.parts.bodies(system.database.name), system.database.entry.least
+    names = [name for body in bodies for name in claims_of(body).values()]
+    shared = [f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1]
+    few = [] if len(bodies) >= least else [f"{len(bodies)} members instead of {least}"]
+    going = [name for name, body in claims.items() if name in names and "deletionTimestamp" in body["metadata"]]
+    return [*few, *not_persistent(system), *shared, *(f"claim {name} is being removed" for name in going)]
+
+
+def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
+    """Workload, name and volume of each agreed claim; Unknown when there is none."""
+    found = [
+        (word, f"{part.volume.claim}-{part.name}-{number}", part.volume)
+        for word, part in profile.entries.items()
+        if part.volume
+        for number in range(part.least)
+    ]
+    if not found:
+        raise Unknown("the profile names no volume (key `volume` of an entry)")
+    return found
+
+
+def _users(system: Installation, word: str, claim: str, running: Sequence[Json]) -> list[Used]:
+    part, found = system.profile.entry(word), []
+    for body in running:
+        volumes = [volume for volume, name in claims_of(body).items() if name == claim]
+        if volumes:
+            pod = read_pod(body)
+            folders = _folders(system, part, pod) if pod.ready else []
+            found.append(Used(pod.name, pod.ready and not pod.leaving, _mounts(body, part, volumes), folders))
+    return found
+
+
+def _mounts(body: Json, part: Workload, volumes: Sequence[str]) -> list[str]:
+    containers = [one for one in body["spec"]["containers"] if one["name"] == part.container]
+    mounts = [mount for one in containers for mount in one.get("volumeMounts", [])]
+    return [mount["mountPath"].rstrip("/") for mount in mounts if mount["name"] in volumes]
+
+
+def _folders(system: Installation, part: Workload, pod: Pod) -> list[DataFolder]:
+    try:
+        folders = _told_by(system, part, pod)
+    except (QuestionFailed, ObserverError, RedisAnswerError) as error:
+        raise Unknown(f"{pod.name} does not tell where it keeps its data: {error}") from error
+    return [DataFolder(folder, _mount_under(system, part, pod, folder)) for folder in folders]
+
+
+def _told_by(system: Installation, part: Workload, pod: Pod) -> list[str]:
+    """Where a store says that its data is. Raises Unknown of a workload that nobody can ask."""
+    match part:
+        case Postgres():
+            return _of_database(system, pod)
+        case Redis():
+            return _of_cache(system, pod)
+        case Sentinel():
+            return _of_watcher(system, pod)
+    raise Unknown(f"nobody knows how to ask {pod.name} where it keeps its data")
+
+
+def _of_database(system: Installation, pod: Pod) -> list[str]:
+    folder = str(system.sql.value(pod.ip, "SELECT current_setting('data_directory') AS folder"))
+    return [folder, f"{folder}/{_WRITE_AHEAD_LOG}"]
+
+
+def _of_cache(system: Installation, pod: Pod) -> list[str]:
+    folder = _table(system.cache.ask_server(pod, ["CONFIG", "GET", "dir"])[0]).get("dir", "")
+    return [folder] if folder else []
+
+
+def _of_watcher(system: Installation, pod: Pod) -> list[str]:
+    file = _table(system.cache.ask_watcher(pod, ["INFO", "server"])[0]).get("config_file", "").strip()
+    return [file.rpartition("/")[0]] if file else []
+
+
+def _table(told: Any) -> dict[str, str]:
+    """Names and values, whether they come as a table, in turn, or as lines of text."""
+    if isinstance(told, Mapping):
+        return {str(key): str(value) for key, value in told.items()}
+    if isinstance(told, str):
+        return dict(line.split(":", 1) for line in told.splitlines() if ":" in line)
+    return dict(zip(map(str, told[::2]), map(str, told[1::2]), strict=False))
+
+
+def _mount_under(system: Installation, part: Workload, pod: Pod, folder: str) -> str:
+    command = ["findmnt", "--noheadings", "--output", "TARGET", "--target", folder]
+    told = system.cluster.exec(system.namespace, pod.name, command, container=part.container, within=10.0)
+    if told.code or not told.stdout.strip():
+        raise Unknown(f"{pod.name} does not tell what {folder} lies on: {told.stderr[-200:]}")
+    return told.stdout.split("\n")[0].strip()
+
+
+def hold_the_data() -> ComplaintMatcher[Claims]:
+    """Matches when each store has claims: bound, of the agreed size, each a volume of its own under one's data."""
+
+    def complaints(seen: Claims) -> list[str]:
+        found = [*seen.lost, *(text for claim in seen.claims for text in claim.complaints())]
+        found += [f"no volume was agreed for the {word}" for word in seen.without]
+        bound = [str(claim.body["spec"].get("volumeName", "")) for claim in seen.claims if claim.body]
+        twice = {name for name in bound if name and bound.count(name) > 1}
+        found += [f"several claims are bound to {name}" for name in sorted(twice)]
+        return found + [f"claim {name} is mounted by nobody" for name in seen.unused]
+
+    return without_complaints("every store on a bound volume of its own, of the agreed size, in use", complaints)

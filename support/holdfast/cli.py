@@ -1,0 +1,386 @@
+"""The `holdfast` command: a cluster, the reference systems on it, the tests, the report."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import errno
+import os
+import subprocess
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from holdfast import clusters
+from holdfast.base import locks
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import default_example, project_dir
+from holdfast.base.progress import Steps
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.optional import ADDABLE
+from holdfast.report.console import print_anything
+
+if TYPE_CHECKING:  # most commands need none
+    from holdfast.clusters.systems import System
+
+DESCRIPTION = (
+    "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
+)
+
+_NOTIFY = "HOLDFAST_NOTIFY"
+
+# How an option names small set-ups.
+_SETUPS: dict[str, Any] = {"dest": "setups", "nargs": "+", "default": [], "metavar": "NAME"}
+
+
+def _setups(options: argparse.Namespace) -> list[System]:
+    from holdfast.clusters import systems
+
+    return [one for name in options.setups for one in systems.named(name, systems.SETUPS)]
+
+
+def _up(options: argparse.Namespace) -> int:
+    from holdfast.clusters import bring_up, choice, optional, systems
+
+    asked = options.system or ("" if options.setups else default_example())
+    wanted = [*(systems.named(asked) if asked else ()), *_setups(options)]
+    platform, steps = choice.own_platform(), Steps()
+    if elsewhere := choice.elsewhere(platform):
+        steps.say(elsewhere)
+    with locks.cluster_for(locks.UP, platform.name, steps.say):
+        bring_up.add(options.add, platform, steps)
+        bring_up.up(lambda: wanted, options.nodes, platform, steps)
+    if not elsewhere and (elsewhere := choice.elsewhere(platform)):
+        steps.say(elsewhere)
+    for name in filter(optional.unavailable, optional.PROGRAMS):  # it was asked for by name
+        raise optional.refusal_for(name)
+    return ExitCode.OK
+
+
+def _down(options: argparse.Namespace) -> int:
+    from holdfast.clusters import choice, delivery
+
+    platform, steps = choice.own_platform(), Steps()
+    if not options.setups:
+        platform.down(purge=options.purge)
+        return ExitCode.OK
+    unwanted = _setups(options)
+    with locks.cluster_for("holdfast down", platform.name, steps.say):
+        for one in unwanted:
+            with steps.step(f"removing {one.name}", usually_s=20):
+                delivery.remove(one, platform)
+    return ExitCode.OK
+
+
+def _load(options: argparse.Namespace) -> int:
+    from holdfast.clusters.embedded import platform, user_images
+
+    user_images.load(options.file, platform.EmbeddedProvider())
+    return ExitCode.OK
+
+
+def _status(_: argparse.Namespace) -> int:
+    from holdfast.clusters import choice, delivery, systems
+    from holdfast.faults import intents
+    from holdfast.kube import ApiError
+
+    where = choice.settle(print)
+    status = where.platform.status()
+    print(f"{status.name}: {status.summary}")
+    for node in status.nodes:
+        print(f"  {node.name}  {'on' if node.powered else 'off'}  {node.detail}")
+    if status.running and status.name in clusters.OWN:
+        cluster = where.connect()
+        for name, namespace in systems.delivered(cluster).items():
+            asleep = delivery.is_asleep(cluster, namespace)
+            wake = "; an `up` or `test` that names it wakes it" if asleep else ""
+            print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
+    with contextlib.suppress(ApiError):  # who may not read them has not broken anything either
+        for fault in intents.read_all(where.connect()) if status.running else ():
+            print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
+    return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
+
+
+def _doctor(_: argparse.Namespace) -> int:
+    from holdfast.clusters import choice
+
+    code, chosen = ExitCode.OK, choice.settle(print).platform
+    for platform in {chosen.name: chosen, **{name: clusters.by_name(name) for name in clusters.OWN}}.values():
+        print(f"{platform.name}:")
+        for need in platform.doctor():
+            if platform.name == chosen.name and not need.present:
+                code = code or need.exit_code
+            remedy = f"; to get it: {need.remedy}" if need.remedy and not need.present else ""
+            print(f"  {'ok     ' if need.present else 'missing'} {need.what}: {need.detail.rstrip('.')}{remedy}")
+    return code
+
+
+def _kubectl(options: argparse.Namespace) -> int:
+    from holdfast.clusters import kubectl
+
+    kubectl.replace_this_process(options.arguments)
+    return ExitCode.OK
+
+
+def _test(options: argparse.Namespace) -> int:
+    from holdfast.runner import run
+
+    os.environ.pop(_NOTIFY, None)  # a secret: nobody else needs it
+    if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
+        from holdfast import profile_commands
+
+        profile_commands.check_files(Steps().say)
+        Steps().say("A dry run asks no cluster.")
+        return run.behave(options.behave, {})
+    how = (options.behave, options.nodes, options.jobs, options.seed)
+    return run.test(*how, notify=options.notify, failed=options.failed, in_cluster=options.in_cluster)
+
+
+def _report(_: argparse.Namespace) -> int:
+    from holdfast.runner import run
+
+    return run.report_again()
+
+
+def _catalogue(_: argparse.Namespace) -> int:
+    from holdfast.runner import run
+
+    return run.show_catalogue()
+
+
+def _prove(options: argparse.Namespace) -> int:
+    from holdfast.runner import prove
+
+    first, *others = options.sabotage
+    places = [word for word in others if "/" in word]  # no variant is called like a folder
+    return prove.prove([first, *(word for word in others if word not in places)], [*places, *options.behave])
+
+
+def _halt(_: argparse.Namespace) -> int:
+    from holdfast import profile_commands
+
+    return profile_commands.halt(print, Steps().say)
+
+
+def _rights(options: argparse.Namespace) -> int:
+    from holdfast.clusters import choice
+    from holdfast.profiles import USUAL, load_profile, profile_names
+    from holdfast.runner import rbac
+
+    known = rbac.uses()
+    unknown = [use for use in options.use if use not in known]
+    if unknown:
+        raise Refusal(f"Rights have no use {unknown[0]!r}.", f"Known: {', '.join(known)}.", ExitCode.USAGE)
+    chosen, machines = [use for use in known if use in (rbac.ALWAYS, *options.use)], True
+    with contextlib.suppress(Refusal):  # a profile can be checked before there is any cluster
+        machines = choice.chosen().platform.node_faults is not None
+    needed = []
+    for profile in map(load_profile, profile_names() or [USUAL]):
+        needed.append((profile, chosen if options.use else rbac.uses_promised(profile, machines=machines)))
+    sys.stdout.write(f"---\n{rbac.manifest(needed, options.user)}")
+    return ExitCode.OK
+
+
+def _discover(options: argparse.Namespace) -> int:
+    from holdfast.clusters import choice
+    from holdfast.discovery import discover
+
+    os.environ.pop("HOLDFAST_PROFILE", None)  # it may name the file that is about to be written
+    where = choice.chosen()
+    seen = discover.discover(where.connect(), options.namespace, where.context)
+    # Where the profile goes to standard output, nothing else may: it is led into a file.
+    say: Callable[[str], object] = print if options.output else Steps().say
+    say(f"In the namespace {seen.namespace} of context {where.context or 'in-cluster'} (because {where.why}):")
+    for line in seen.lines():
+        say(line)
+    if not options.output:
+        sys.stdout.write(seen.profile())
+        return ExitCode.OK
+    discover.save(seen.profile(), options.output)
+    say(f"Profile: {options.output}. `holdfast profile check {options.output}` says what a run with it would do.")
+    return ExitCode.OK
+
+
+def _profile(options: argparse.Namespace) -> int:
+    from holdfast import profile_commands
+
+    os.environ["HOLDFAST_PROFILE"] = options.file
+    return profile_commands.check(print, offline=options.offline)
+
+
+def _steps(options: argparse.Namespace) -> int:
+    from holdfast.profiles import profile_names
+
+    formatter = "holdfast.runner.step_catalogue:StepCatalogue"
+    words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", "features"]
+    words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
+    command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
+    told = subprocess.run(
+        command, cwd=project_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
+    )
+    lines = told.stdout.splitlines(keepends=True)  # behave names its runner first, which is no step
+    sys.stdout.write("".join(line for line in lines if not line.startswith("USING RUNNER")))
+    return told.returncode
+
+
+def _positive(text: str) -> int:
+    number = int(text)
+    if number < 1:
+        raise ValueError(text)
+    return number
+
+
+def _web_address(text: str) -> str:
+    if text and not text.startswith(("https://", "http://")):
+        raise argparse.ArgumentTypeError("a web address begins with https://")  # never what was given: it is a secret
+    return text
+
+
+def _choosing() -> argparse.ArgumentParser:
+    """The options that every command has, before or after its name."""
+    parser = argparse.ArgumentParser(add_help=False, argument_default=argparse.SUPPRESS)
+    parser.add_argument("--kubeconfig", metavar="FILE", help="kubeconfig of the cluster (HOLDFAST_KUBECONFIG)")
+    parser.add_argument("--context", metavar="NAME", help="its context (HOLDFAST_CONTEXT)")
+    parser.add_argument(
+        "--profile", metavar="NAMES", help="profiles under test, or their files, with commas (HOLDFAST_PROFILE)"
+    )
+    return parser
+
+
+def _parser() -> argparse.ArgumentParser:
+    choosing = _choosing()
+    parser = argparse.ArgumentParser(prog="holdfast", description=DESCRIPTION, parents=[choosing])
+    commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
+
+    def command(name: str, text: str, run: Callable[[argparse.Namespace], int]) -> argparse.ArgumentParser:
+        sub = commands.add_parser(name, help=text, description=text, parents=[choosing])
+        sub.set_defaults(run=run)
+        return sub
+
+    up = command("up", "bring up a cluster and a reference system on it; repairs one that lost power", _up)
+    up.add_argument("--system", help=f"reference system to deliver, or `all` (without --with: {default_example()})")
+    up.add_argument("--with", **_SETUPS, help="small set-ups to deliver, such as `patroni`; others sleep")
+    up.add_argument(
+        "--add",
+        nargs="+",
+        default=[],
+        choices=ADDABLE,
+        metavar="PROGRAM",
+        help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(ADDABLE)}",
+    )
+    up.add_argument(
+        "--nodes", type=int, choices=(1, 3), default=3, help="machines of the cluster (default: %(default)s)"
+    )
+    down = command("down", "remove the cluster; build results stay", _down).add_mutually_exclusive_group()
+    down.add_argument("--purge", action="store_true", help="remove build results too")
+    down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
+    load = command("load", "import container images into the nodes of the embedded cluster", _load)
+    load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
+    command("status", "say how the cluster stands", _status)
+    command("doctor", "say what is missing on this machine and how to get it", _doctor)
+    # No word begins with this character, so that none is taken for an option of ours: all of them are kubectl's.
+    kubectl = commands.add_parser("kubectl", help="run kubectl in the cluster", prefix_chars="\0", add_help=False)
+    kubectl.add_argument("arguments", nargs=argparse.REMAINDER)
+    kubectl.set_defaults(run=_kubectl)
+    test = command("test", "bring the platform up if needed, run behave, build the report", _test)
+    test.epilog = "Other words are behave's: a folder of features, --tags @smoke, --tags @WB-102, --name TEXT, --junit."
+    test.add_argument(
+        "--nodes", type=int, choices=(1, 3), default=3, help="machines of the cluster (default: %(default)s)"
+    )
+    test.add_argument(
+        "--jobs",
+        type=_positive,
+        help="processes for scenarios that break nothing; the others run alone after them (default: the profile's, 2)",
+    )
+    test.add_argument("--seed", type=int, help="number that decides the order (default: one at random, printed)")
+    test.add_argument("--failed", action="store_true", help="only what was red in the last run; its report shows both")
+    test.add_argument(
+        "--in-cluster", action="store_true", help="run as a Job in the cluster, under the account `suite`"
+    )
+    test.add_argument(
+        "--notify",
+        type=_web_address,
+        default=os.environ.get(_NOTIFY, ""),
+        metavar="URL",
+        help=f"tell this web address how it ended, as chats take it (default: the variable {_NOTIFY})",
+    )
+    command("report", "build the report of the last run again", _report)
+    command("catalogue", "list every promise with the last word on it, and write the page of the catalogue", _catalogue)
+    prove = command("prove", "break the platform on purpose and demand that the tests turn red with the cause", _prove)
+    prove.add_argument(
+        "sabotage",
+        nargs="+",
+        help="id of a sabotage, such as JS-S-28; name of a system; `all`; or `harmless` for what must stay green. "
+        "Harmless ones are tried together. Words for behave, such as features/postgres, choose scenarios",
+    )
+    command("halt", "revert every fault now", _halt)
+    granted = command("rights", "print the roles that the suite needs in a cluster, for `kubectl apply -f -`", _rights)
+    granted.add_argument(
+        "use",
+        nargs="*",
+        help="what for: look, faults, fences, machines (default: all that the promises of the profile need)",
+    )
+    granted.add_argument("--user", default="", help="who gets them (default: the account `suite` in `holdfast`)")
+    found = command(
+        "discover", "say what runs in a namespace and what is at risk, and write a profile of it", _discover
+    )
+    found.add_argument("-n", "--namespace", required=True, help="the namespace to look at; nothing in it is changed")
+    found.add_argument(
+        "-o", "--output", type=Path, metavar="FILE", help="a new file for the profile, else it is printed"
+    )
+    profile = command("profile", "say what a run with a profile would find, do and hit; nothing is changed", _profile)
+    profile.add_argument("action", choices=["check"], help="compare it with its cluster")
+    profile.add_argument("file", metavar="FILE", help="the file of the profile, or the name of one that is delivered")
+    profile.add_argument("--offline", action="store_true", help="check only the file, and ask no cluster")
+    steps = command("steps", "list the sentences for features, with an example each, and the words that fit", _steps)
+    steps.add_argument("about", nargs="*", help="only what has to do with these words, such as `database` or `svetu`")
+    return parser
+
+
+def _parse(arguments: Sequence[str]) -> argparse.Namespace:
+    """Everything that `test` and `prove` do not know themselves is passed on as it is."""
+    parser = _parser()
+    options, rest = parser.parse_known_args(arguments)
+    if rest and options.command not in ("test", "prove"):
+        parser.error(f"unrecognized arguments: {' '.join(rest)}")
+    options.behave = rest
+    return options
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Run a command; a refusal is one sentence on standard error and an exit code of its own."""
+    print_anything()
+    options = _parse(sys.argv[1:] if arguments is None else arguments)
+    chosen = {name: getattr(options, name, None) for name in ("kubeconfig", "context", "profile")}
+    os.environ.update({f"HOLDFAST_{name.upper()}": value for name, value in chosen.items() if value is not None})
+    try:
+        code = _run(options)
+        sys.stdout.flush()
+    except BrokenPipeError:  # whoever read this has seen enough, as `head` does
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # for what Python still writes when it ends
+        return ExitCode.UNREAD
+    return code
+
+
+def _run(options: argparse.Namespace) -> int:
+    try:
+        return int(options.run(options))
+    except Refusal as refusal:
+        print(f"holdfast: {refusal}", file=sys.stderr)
+        return refusal.exit_code
+    except CommandFailed as failed:
+        print(f"holdfast: a step failed: {failed}. `holdfast doctor` says what is missing here.", file=sys.stderr)
+        return ExitCode.PLATFORM_FAILED
+    except OSError as error:
+        if error.errno != errno.ENOSPC:
+            raise
+        print(f"holdfast: the disk is full ({error.filename}). Free some space, then run it again.", file=sys.stderr)
+        return ExitCode.NO_DISK_SPACE
+    except KeyboardInterrupt:
+        print("holdfast: interrupted; the same command goes on where this one stopped.", file=sys.stderr)
+        return ExitCode.INTERRUPTED
+
+
+if __name__ == "__main__":
+    sys.exit(main())

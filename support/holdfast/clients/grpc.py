@@ -1,0 +1,63 @@
+"""A gRPC service as its callers see it: messages are JSON objects, and codes the HTTP statuses that stand for them.
+
+So whatever judges an answer over HTTP judges one over gRPC, too.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from google.protobuf.descriptor_pb2 import FileDescriptorSet
+from google.protobuf.descriptor_pool import DescriptorPool
+from google.protobuf.json_format import MessageToDict, ParseDict
+from google.protobuf.message_factory import GetMessageClass
+
+from holdfast.clients.http import Answer, Call, numbered
+
+if TYPE_CHECKING:  # whoever asks for it is above the clients
+    from holdfast.observer.observer import HttpAnswer, Observer
+
+
+class GrpcService:
+    """One service at one address, asked by the observer inside the cluster; a new connection for each call.
+
+    `descriptions` is a file that `protoc --descriptor_set_out` has made of the service's .proto. The path of a call is
+    the name of a method, its headers are metadata, and those that came back are the headers of the answer.
+    """
+
+    def __init__(self, observer: Observer, base: str, descriptions: Path, name: str, run: str) -> None:
+        self._observer, self._run = observer, run
+        self._base = f"{base}/{name}/"
+        pool = DescriptorPool()
+        for file in FileDescriptorSet.FromString(descriptions.read_bytes()).file:
+            pool.Add(file)
+        self._methods = pool.FindServiceByName(name).methods_by_name
+
+    def ask(self, call: Call, within: float = 5.0) -> Answer:
+        """One call; whatever happens is an answer."""
+        return self.send_all([call], 1, within)[0]
+
+    def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = 5.0) -> list[Answer]:
+        """Several calls, so many at the same time, or all of them."""
+        complete = [numbered(call, self._run) for call in calls]
+        packed = [replace(call, body=self._packed(call)) for call in complete]
+        came = self._observer.ask_grpc(self._base, packed, at_once or len(packed), within)
+        return [self._answer(call, one) for call, one in zip(complete, came, strict=True)]
+
+    def _packed(self, call: Call) -> str:
+        message = ParseDict(call.body, GetMessageClass(self._methods[call.path].input_type)())
+        return base64.b64encode(message.SerializeToString()).decode()
+
+    def _answer(self, call: Call, came: HttpAnswer) -> Answer:
+        text = came.text
+        if came.status == 200:  # the only status of a message
+            message = GetMessageClass(self._methods[call.path].output_type).FromString(base64.b64decode(text))
+            told = MessageToDict(message, preserving_proto_field_name=True, always_print_fields_with_no_presence=True)
+            text = json.dumps(told)
+        sent = call.headers.get("X-Request-ID", "")
+        return Answer("gRPC", call.path, came.status, text, came.headers, came.duration, came.error, sent)

@@ -1,0 +1,155 @@
+"""One HTTP exchange as a customer makes it: timed, bounded, never repeated, redirects not followed."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import secrets
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, Protocol
+from urllib.parse import urlsplit
+
+import httpx
+
+_SHOWN = 300  # characters of an answer in a message; enough for any refusal of the shop
+
+
+@dataclass(frozen=True, slots=True)
+class Call:
+    """One exchange that is to be made."""
+
+    method: str
+    path: str
+    body: Any = None  # sent as JSON; from inside the cluster a text goes as it is where a header names its type
+    headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # a token may be in here
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """What came back. Status 0 means that nothing did; `error` then says why."""
+
+    method: str
+    path: str
+    status: int
+    text: str = ""
+    headers: Mapping[str, str] = field(default_factory=dict)
+    seconds: float = 0.0
+    error: str = ""
+    sent_id: str = ""  # under which it was asked; the answer may tell another one
+
+    @property
+    def body(self) -> Any:
+        """The JSON of the answer, None when it holds none."""
+        try:
+            return json.loads(self.text)
+        except ValueError:
+            return None
+
+    def told(self, name: str) -> Any:
+        """One field of a JSON object, "a.b" for one inside another; None when it is not there."""
+        found = self.body
+        for part in name.split("."):
+            found = found.get(part) if isinstance(found, dict) else None
+        return found
+
+    @property
+    def request_id(self) -> str:
+        """The id under which the exchange can be found in the logs."""
+        return self.headers.get("x-request-id", self.sent_id)
+
+    def __str__(self) -> str:
+        if self.error:
+            return f"{self.method} {self.path}: no answer ({self.error})"
+        return f"{self.method} {self.path}: {self.status} after {self.seconds:.2f} s: {self.text[:_SHOWN]}"
+
+
+class Way(Protocol):
+    """A way to the shop: through the public entrance, or straight to one instance."""
+
+    def send(
+        self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
+    ) -> Answer:
+        """One exchange; whatever happens is an answer."""
+
+
+class IngressClient:
+    """Through the public entrance, under the public name."""
+
+    def __init__(self, scheme: str, address: str, host: str, run: str) -> None:
+        self.address = address
+        self.host = host
+        self._base = f"{scheme}://{address}"
+        self._run = run
+        # No keep-alive: an exchange must not depend on what became of an earlier one.
+        limits = httpx.Limits(max_keepalive_connections=0)
+        self._client = httpx.Client(limits=limits, follow_redirects=False, verify=False, trust_env=False)  # noqa: S501
+
+    def send(
+        self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
+    ) -> Answer:
+        """One exchange, `within` seconds at most; no answer is an answer with status 0. Thread-safe."""
+        return self._exchange(method, path, headers, within, json=body)
+
+    def send_form(
+        self, path: str, fields: Mapping[str, str], headers: Mapping[str, str] | None = None, within: float = 12.0
+    ) -> Answer:
+        """A form filled in and sent, as a browser does it."""
+        return self._exchange("POST", path, headers, within, data=dict(fields))
+
+    def _exchange(
+        self, method: str, path: str, headers: Mapping[str, str] | None, within: float, **content: Any
+    ) -> Answer:
+        sent = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
+        # An entrance chooses the certificate, and often the site, by the name in the handshake.
+        content["extensions"] = {"sni_hostname": urlsplit(f"//{sent['Host']}").hostname}
+        started = time.monotonic()
+        try:
+            with self._client.stream(method, self._base + path, headers=sent, timeout=within, **content) as came:
+                text = _text_of(came, started + within)
+        except (httpx.HTTPError, OSError) as error:
+            return Answer(method, path, 0, "", {}, time.monotonic() - started, _why(error), sent["X-Request-ID"])
+        taken, headers = time.monotonic() - started, dict(came.headers)
+        return Answer(method, path, came.status_code, text, headers, taken, sent_id=sent["X-Request-ID"])
+
+    def close(self) -> None:
+        """Closes what is open."""
+        self._client.close()
+
+
+def request_id(run: str) -> str:
+    """A new id for one exchange, recognisable as the run's in the system's logs."""
+    return f"hf-{run}-{secrets.token_hex(6)}"
+
+
+def trace_id(request: str) -> str:
+    """The id of the trace of a request with this id: whoever knows the one finds the other."""
+    return hashlib.sha256(request.encode()).hexdigest()[:32]
+
+
+def traceparent(request: str) -> str:
+    """The header that asks for a trace of a request (W3C Trace Context), whatever share of requests has one."""
+    return f"00-{trace_id(request)}-{secrets.token_hex(8)}-01"
+
+
+def numbered(call: Call, run: str, **headers: str) -> Call:
+    """The same with the numbers by which the system's logs and traces know it. An empty header is not sent at all."""
+    told = {**headers, "X-Request-ID": request_id(run), **call.headers}
+    asked = told["X-Request-ID"]  # the request serves no purpose but its own
+    told = {"traceparent": traceparent(asked), "X-Correlation-ID": asked, **told}
+    return replace(call, headers={name: value for name, value in told.items() if value})
+
+
+def _text_of(answer: httpx.Response, end: float) -> str:
+    """The body, as long as it comes in time: the limits of httpx hold for each piece of it."""
+    pieces = []
+    for piece in answer.iter_bytes():
+        pieces.append(piece)
+        if time.monotonic() > end:
+            raise httpx.ReadTimeout("the answer had not ended when the time was over")
+    return b"".join(pieces).decode(answer.encoding or "utf-8", errors="replace")
+
+
+def _why(error: Exception) -> str:
+    return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__

@@ -1,0 +1,54 @@
+"""A cluster that somebody else runs: holdfast neither makes nor removes it, and cannot harm its machines."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters.base import Archives, ClusterStatus, Need, NodeFaults
+from holdfast.kube.client import Cluster
+
+EXISTING = "existing"
+
+
+@dataclass
+class ExistingProvider:
+    """One context of kubeconfig files."""
+
+    files: Sequence[Path]
+    context: str
+    name: str = EXISTING
+
+    @property
+    def kubeconfig(self) -> Path | None:
+        return None
+
+    @property
+    def node_faults(self) -> NodeFaults | None:
+        return None  # nobody hands out the power switches of a real data centre
+
+    def _connect(self) -> Cluster:
+        return Cluster.connect(self.files, self.context)
+
+    def up(self, nodes: int, archives: Archives = tuple) -> None:  # noqa: ARG002 - it is as it is
+        self._connect()
+
+    def down(self, *, purge: bool = False) -> None:  # noqa: ARG002
+        raise Refusal(
+            "This cluster is not holdfast's, so holdfast does not remove it.",
+            "`holdfast halt` reverts what the suite has left in it.",
+            ExitCode.UNSAFE_TARGET,
+        )
+
+    def status(self) -> ClusterStatus:
+        cluster = self._connect()
+        return ClusterStatus(self.name, running=True, summary=f"context {cluster.context} at {cluster.server} answers")
+
+    def doctor(self) -> list[Need]:
+        try:
+            cluster = self._connect()
+        except Refusal as refusal:
+            return [Need("cluster", False, refusal.sentence, refusal.remedy, refusal.exit_code)]
+        return [Need("cluster", True, f"context {cluster.context} at {cluster.server}")]

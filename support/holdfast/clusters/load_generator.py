@@ -1,0 +1,49 @@
+"""Brings the program that makes load into a cluster: in ConfigMaps, so that no registry has to offer an image of it."""
+
+from __future__ import annotations
+
+import base64
+import zlib
+from pathlib import Path
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.kube import Cluster
+from holdfast.kube.workloads import is_reserved, takes_pods
+from holdfast.observer.install import NAMESPACE
+from holdfast.observer.load import Generator
+from holdfast.profiles.observer import Source
+
+_PART = 1_000_000  # bytes; Kubernetes takes 1,048,576 in one ConfigMap
+_ARCHITECTURE = "kubernetes.io/arch"  # label of a machine: which programs it runs
+
+
+def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
+    """The program, and the architecture of the machines on which it runs. Raises Refusal when it cannot be built."""
+    from holdfast.clusters.embedded import programs
+    from holdfast.clusters.embedded.layout import Folders
+
+    fit = (
+        one["metadata"].get("labels", {}) for one in cluster.list("nodes") if takes_pods(one) and not is_reserved(one)
+    )
+    architecture = next((str(labels[_ARCHITECTURE]) for labels in fit if _ARCHITECTURE in labels), "")
+    if not architecture:
+        remedy = f"One must be ready, neither cordoned nor tainted, and have the label {_ARCHITECTURE}."
+        raise Refusal("No machine takes the pods that make load.", remedy, ExitCode.PLATFORM_FAILED)
+    return programs.build(programs.VEGETA, Folders.of_user(), steps, architecture), architecture
+
+
+def provide(cluster: Cluster, source: Source, steps: Steps) -> Generator:
+    """Builds the program when a machine first needs it; `source` is where the pods come from that run it.
+
+    Raises Refusal when it cannot be built, ApiError when the cluster does not take it.
+    """
+    program, architecture = built_for(cluster, steps)
+    whole, parts = zlib.compress(program.read_bytes(), level=9), list[str]()
+    for number, begin in enumerate(range(0, len(whole), _PART)):
+        parts.append(f"load-generator-{number}")
+        data = {f"{number}": base64.b64encode(whole[begin : begin + _PART]).decode()}
+        metadata = {"name": parts[-1], "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
+        body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "binaryData": data}
+        cluster.apply(body, NAMESPACE)
+    return Generator(source, {_ARCHITECTURE: architecture}, parts)

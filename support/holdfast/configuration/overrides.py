@@ -1,0 +1,54 @@
+"""A workload gets other settings, as its operator would give them, until the scenario ends."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Mapping, Sequence
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import Injection
+from holdfast.faults.releases import Released, rolled_out
+from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
+from holdfast.scenario.world import World
+from holdfast.workloads.rollout import look_at
+
+# Seconds after which the janitor takes the settings back, also when the suite has died: as long as any fault may last.
+_TAKEN_BACK_S = 600.0
+_CALM_S = 1.0  # seconds for which all must be whole afterwards: nothing was lost, and each instance left in good order
+_ASKED = "holdfast.dev/settings"  # annotation by which instances are made anew even if each setting is as before
+
+
+def change(world: World, part: str, settings: Mapping[str, str], what: str, *, at_once: bool = False) -> None:
+    """Every instance of a workload is replaced by one with these settings; returns when customers are served again.
+
+    They are set in the place of those that come from ConfigMaps. A second change takes the place of the first.
+    `at_once`: without waiting until the old instances are gone, for whoever asks the new ones at their own addresses.
+    """
+    system, ready = world.installation, injector(world)
+    entry = system.profile.entry(part)
+    env = [{"name": name, "value": value} for name, value in settings.items()]
+    body = {
+        "metadata": {"annotations": {_ASKED: secrets.token_hex(4)}},
+        "spec": {"containers": [{"name": entry.container, "env": env}]},
+    }
+    if earlier := _open(ready.open, entry.name):
+        earlier.change, earlier.what = body, what
+        earlier.inject(system.cluster)
+    else:
+        ready.inject(Released(system.namespace, entry.name, body, what, _TAKEN_BACK_S), [], [], calm=_CALM_S)
+
+    def look(_: Deadline) -> Sequence[str]:
+        seen = look_at(system, part)
+        whole = rolled_out(seen.body) and (at_once or not any(pod.leaving for pod in seen.pods))
+        return system.unserved() if whole else [str(seen)]
+
+    working: ComplaintMatcher[Sequence[str]] = without_complaints("working with the new settings", lambda wrong: wrong)
+    reason = f"The {part} does not work with other settings ({what})"
+    world.eventually(look, working, FULL_STRENGTH_S, reason, must_take_it=True)
+
+
+def _open(injections: list[Injection], deployment: str) -> Released | None:
+    """The change that the workload has already."""
+    faults = [one.fault for one in injections]
+    return next((one for one in faults if isinstance(one, Released) and one.deployment == deployment), None)

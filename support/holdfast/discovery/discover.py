@@ -1,0 +1,162 @@
+"""`holdfast discover`: what a namespace holds, which risks can be seen already, and a profile to begin with."""
+
+from __future__ import annotations
+
+import difflib
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.discovery import postgres, redis, web
+from holdfast.discovery.namespace import Namespace, read
+from holdfast.discovery.workload import Found, Workload, workloads
+from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.profiles import GENERAL
+
+_SECTIONS = ("workloads", *GENERAL)  # of a profile, in its order
+_HEAD = "# Written by `holdfast discover`. Change what is wrong; support/docs/profiles.md explains every key."
+
+_UNKNOWN = ExitCode.UNKNOWN_SYSTEM
+_WIDTH = 120  # columns up to which an entry stands on one line
+
+
+@dataclass(frozen=True, slots=True)
+class Discovery:
+    """Everything that is known of a namespace without changing anything there."""
+
+    namespace: str
+    context: str  # under which it was seen; empty: that of the pod in which this runs
+    found: Sequence[Found]
+    unread: Sequence[str]
+
+    def lines(self) -> Iterator[str]:
+        """What there is, which risks can be seen, and what could not be seen."""
+        yield from (f"  {one.name}: {one.what}" for one in self.found)
+        risks = [f"  {one.name}: {risk}" for one in self.found for risk in one.risks]
+        yield (
+            "Risks that can be seen already, each with the promises that it endangers:"
+            if risks
+            else "No risk can be seen."
+        )
+        yield from risks
+        unseen = [f"  {one.name}: {what}" for one in self.found for what in one.unseen]
+        if unseen or self.unread:
+            yield "What could not be seen:"
+        yield from (*unseen, *(f"  {what}" for what in self.unread))
+
+    def profile(self) -> str:
+        """A profile with everything that one can describe, as YAML with comments."""
+        described = {section: [one for one in self.found if one.section == section] for section in _SECTIONS}
+        where = {"namespace": self.namespace} | ({"context": self.context} if self.context else {})
+        lines = [
+            _HEAD,
+            _line("promises", [section for section in GENERAL if described[section]]),
+            _line("cluster", where, "nothing is broken under another context" if self.context else ""),
+        ]
+        for section, entries in described.items():
+            lines += [f"{section}:"] if entries else []
+            for one in entries:
+                lines += _entry(one)
+        return "\n".join([*lines, ""])
+
+
+def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
+    """Reads a namespace within seconds and changes nothing.
+
+    Raises Refusal when there is no such namespace, when it may not be read, or when nothing there is known.
+    """
+    if not namespace.strip("."):
+        raise Refusal(f'"{namespace}" is no name of a namespace.', "Name one with -n.", ExitCode.USAGE)
+    around = read(cluster, namespace)
+    everything = workloads(around)
+    found = _described(around, everything)
+    if not any(one.section for one in found):
+        raise _nothing(cluster, around, found)
+    asleep = ["on which machines they run: they are asleep"] if any(one.asleep for one in everything) else []
+    return Discovery(namespace, context, found, [*asleep, *around.unread])
+
+
+def save(text: str, file: Path) -> None:
+    """Writes a new file. Raises Refusal USAGE when it is there already, or cannot be written."""
+    try:
+        with file.open("x", encoding="utf-8") as stream:
+            stream.write(text)
+    except OSError as error:
+        sentence = f"{file} cannot be written ({error.strerror})."
+        raise Refusal(sentence, "Name another file with --output.", ExitCode.USAGE) from error
+
+
+def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
+    """Stores, then websites and programs. Who is called like another gets a longer name: a profile has each once."""
+    programs = [one for one in everything if not (postgres.server_of(one) or redis.is_redis(one))]
+    kinds = {
+        "program": web.websites(around, programs),
+        "database": postgres.databases(around, everything),
+        "cache": redis.caches(everything),
+    }
+    taken: set[str] = set()
+    found: dict[str, list[Found]] = {word: [] for word in kinds}
+    for word, several in kinds.items():
+        for one in several:
+            name = one.name
+            while name in taken:
+                name = f"{name} {word}"
+            taken.add(name)
+            found[word].append(replace(one, name=name))
+    return [*found["database"], *found["cache"], *found["program"]]
+
+
+def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found]) -> Refusal:
+    """Why there is nothing to test."""
+    name = around.name
+    if found:
+        told = "; ".join(f"{one.name} is {one.what}" for one in found)
+        return Refusal(f"In the namespace {name} is nothing that a profile can describe: {told}.", "", _UNKNOWN)
+    if around.unread:
+        sentence = f"The namespace {name} could not be read ({'; '.join(around.unread)})."
+        return Refusal(sentence, "Use an account that may read it.", ExitCode.MISSING_RIGHT)
+    try:
+        cluster.get("namespaces", name)
+    except NotFound:
+        close = difflib.get_close_matches(name, _namespaces(cluster), n=1)
+        hint = f'Did you mean "{close[0]}"?' if close else "`holdfast kubectl get namespaces` lists those there are."
+        return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', hint, ExitCode.USAGE)
+    except ApiError:  # whoever may not look at namespaces may still know theirs
+        pass
+    sentence = f"In the namespace {name} runs nothing that holdfast knows: no PostgreSQL, no Redis, no website."
+    return Refusal(sentence, "", _UNKNOWN)
+
+
+def _namespaces(cluster: Cluster) -> Iterable[str]:
+    try:
+        return [str(body["metadata"]["name"]) for body in cluster.list("namespaces")]
+    except ApiError:
+        return []
+
+
+def _entry(one: Found) -> Iterator[str]:
+    """An entry of a section: on one line where it fits there and needs no comments."""
+    short = f"  {_line(one.name, dict(one.entry))}"
+    if not any(one.comments.values()) and len(short) <= _WIDTH:
+        yield short
+        return
+    yield f"  {_flow(one.name)}:"
+    for key, value in one.entry.items():
+        comment = one.comments.get(key, "")
+        line = f"    {_line(key, value, comment)}"
+        yield from [line] if len(line) <= _WIDTH or not comment else [f"    # {comment}", f"    {_line(key, value)}"]
+
+
+def _line(key: str, value: Any, comment: str = "") -> str:
+    """A key with its value on one line."""
+    return f"{_flow(key)}: {_flow(value)}" + (f"  # {' '.join(comment.split())}" if comment else "")
+
+
+def _flow(value: Any) -> str:
+    """As an item of a list: as a key, PyYAML would give a long name a line of its own."""
+    return yaml.safe_dump([value], default_flow_style=True, width=sys.maxsize, sort_keys=False).strip()[1:-1]

@@ -1,0 +1,86 @@
+"""What a namespace holds at one moment: all kinds are asked for at once, and none is waited for longer than seconds."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, TypeVar
+
+from holdfast.base.waiting import Deadline
+from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
+from holdfast.profiles.model import Web
+from holdfast.scenario.installation import is_entrance
+
+T = TypeVar("T")
+
+# Ten seconds are promised for a look; starting, signing in and writing take four of them on a slow machine.
+WITHIN_S = 6.0
+PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication, which CloudNativePG manages
+_KINDS = (
+    *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
+    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "clusters", PUBLICATIONS),
+)
+_ENTRANCE, _CLASSES = "entrance", "ingressclasses"
+_OPERATED = "cnpg.io/cluster"  # the label of the pods of such a cluster
+
+
+@dataclass(frozen=True, slots=True)
+class Namespace:
+    """The objects of one namespace."""
+
+    name: str
+    objects: Mapping[str, Sequence[Json]]  # by kind, as the cluster client calls it
+    unread: Sequence[str] = ()  # which kinds could not be read, and why
+    entrance: bool = False  # whether the cluster has an entrance that the suite finds by itself
+    controllers: Sequence[Json] = ()  # the pods in the namespace of that entrance
+    classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
+
+    def all(self, kind: str) -> Sequence[Json]:
+        """The objects of a kind; none when it could not be read."""
+        return self.objects.get(kind, ())
+
+
+def read(cluster: Cluster, name: str) -> Namespace:
+    """Everything that tells of databases, caches and websites there. Secrets are not read."""
+    asked: dict[str, Callable[[], Sequence[Json]]] = {kind: partial(cluster.list, kind, name) for kind in _KINDS}
+    asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
+    asked[_CLASSES] = partial(cluster.list, _CLASSES)
+    answers = at_once(asked)
+    found = {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}
+    controllers, classes = found.pop(_ENTRANCE, ()), found.pop(_CLASSES, None)
+    operated = any(_OPERATED in (pod["metadata"].get("labels") or {}) for pod in found.get("pods", ()))
+    unread = [
+        f"{kind}: {error.reason}"
+        for kind, error in answers.items()
+        # A kind that the cluster does not know has no objects; but who may not look at one is not told so.
+        if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
+        if kind not in ("clusters", PUBLICATIONS) or operated
+    ]
+    return Namespace(name, found, unread, any(map(is_entrance, controllers)), controllers, classes)
+
+
+def at_once(questions: Mapping[str, Callable[[], T]], within: float = WITHIN_S) -> Mapping[str, T | ApiError]:
+    """The answer to each question, or why there is none: after `within` seconds nobody is waited for any more."""
+    answers: dict[str, Any] = {}
+
+    def ask(name: str, question: Callable[[], T]) -> None:
+        try:
+            answers[name] = question()
+        except Exception as error:  # told to whoever has asked
+            answers[name] = error
+
+    # Threads that do not keep the program from ending, as those of a pool would.
+    asking = [threading.Thread(target=ask, args=one, daemon=True) for one in questions.items()]
+    deadline = Deadline(within)
+    for thread in asking:
+        thread.start()
+    for thread in asking:
+        thread.join(deadline.left())
+    silent = Unreachable(0, f"no answer within {within:g} s", "")
+    found = {name: answers.get(name, silent) for name in questions}
+    for answer in found.values():
+        if isinstance(answer, Exception) and not isinstance(answer, ApiError):
+            raise answer
+    return found

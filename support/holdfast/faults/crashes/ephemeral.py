@@ -1,0 +1,126 @@
+"""An ephemeral container that shares a container's PID namespace and user, and runs the crash agent."""
+
+from __future__ import annotations
+
+import json
+import secrets
+from dataclasses import dataclass
+from pathlib import Path
+
+from hamcrest import equal_to
+
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import Deadline
+from holdfast.faults.processes import Place
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError
+from holdfast.kube.execution import ExecResult
+from holdfast.kube.kinds import Json
+from holdfast.kube.rbac import Permission
+
+_SOURCE = Path(__file__).with_name("agent.py").read_text(encoding="utf-8")
+_NAME = "holdfast-crash"
+_LIFE_S = 180  # it ends with its target, and by itself if the run dies first
+_START_S = 60.0  # the observer has brought the image to every node
+_COMMAND_S = 20.0
+_ANYBODY = 10001  # until the target's user is known; `restricted` admits no root
+_SAME_AS_TARGET = ("capabilities", "seLinuxOptions", "appArmorProfile")
+
+
+def right_for(namespace: str) -> Permission:
+    """What adding one needs."""
+    return Permission("patch", "pods", namespace, "ephemeralcontainers")
+
+
+@dataclass(frozen=True, slots=True)
+class Agent:
+    """A running ephemeral container."""
+
+    place: Place
+    name: str
+    target_id: str  # the runtime's id of the target where the PID namespace is shared, else empty
+
+    def run(self, cluster: Cluster, *words: str) -> ExecResult:
+        """One command of agent.py."""
+        command = ["python3", "-I", "-S", "-c", _SOURCE, *words, self.target_id]
+        return cluster.exec(self.place.namespace, self.place.pod, command, container=self.name, within=_COMMAND_S)
+
+
+def attach(cluster: Cluster, place: Place, image: str, why: str) -> Agent:
+    """An agent that may kill this container. Raises Skipped, telling `why` one is needed, without the right to it."""
+    right = right_for(place.namespace)
+    if not cluster.allowed(right.verb, right.kind, right.namespace, right.subresource):
+        raise Skipped(
+            f"a real crash needs an ephemeral container, because {why}, and this account may not {right}: "
+            "`holdfast rights` prints the roles to grant"
+        )
+    pod = cluster.get("pods", place.pod, place.namespace)
+    guess = _declared_owner(pod, place.container)
+    agent = _start(cluster, pod, place, image, guess)
+    answer = agent.run(cluster, "look")
+    if answer.code:
+        raise FaultFailed(f"{place} cannot be crashed: {(answer.stderr or answer.stdout).strip()}")
+    told = json.loads(answer.stdout)
+    owner = (told["user"], told["group"])  # an image's USER, or a user that the entrypoint has changed to
+    return agent if owner == guess else _start(cluster, pod, place, image, owner)
+
+
+def described(pod: Json, container: str) -> Json:
+    """A container or native sidecar in a pod's spec."""
+    spec = pod["spec"]
+    return next(one for one in [*spec["containers"], *spec.get("initContainers", [])] if one["name"] == container)
+
+
+def status_of(pod: Json, container: str) -> Json:
+    """The status of a container of any kind; empty while there is none."""
+    kinds = ("containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses")
+    found = (one for kind in kinds for one in pod.get("status", {}).get(kind, []) if one["name"] == container)
+    return next(found, {})
+
+
+def _declared_owner(pod: Json, container: str) -> tuple[int, int]:
+    context = pod["spec"].get("securityContext", {}) | described(pod, container).get("securityContext", {})
+    started = status_of(pod, container).get("user", {}).get("linux", {})  # from Kubernetes 1.33 and containerd 2
+    user = started.get("uid", context.get("runAsUser", _ANYBODY))
+    return user, started.get("gid", context.get("runAsGroup", user))
+
+
+def body_of(pod: Json, container: str, name: str, image: str, owner: tuple[int, int]) -> Json:
+    """It asks for nothing that the target has not, so Pod Security admits it wherever it has admitted the pod."""
+    theirs = described(pod, container).get("securityContext", {})
+    context = {key: theirs[key] for key in _SAME_AS_TARGET if key in theirs}
+    context |= {"seccompProfile": {"type": "RuntimeDefault"}} if "seccompProfile" in theirs else {}
+    context |= {"runAsUser": owner[0], "runAsGroup": owner[1], "runAsNonRoot": owner[0] != 0}
+    return {
+        "name": name,
+        "image": image,
+        "imagePullPolicy": "IfNotPresent",
+        "targetContainerName": container,
+        "command": ["python3", "-I", "-S", "-c", f"import time; time.sleep({_LIFE_S})  # {_NAME}"],
+        "securityContext": context | {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True},
+    }
+
+
+def _start(cluster: Cluster, pod: Json, place: Place, image: str, owner: tuple[int, int]) -> Agent:
+    name = f"{_NAME}-{secrets.token_hex(3)}"
+    change = {"spec": {"ephemeralContainers": [body_of(pod, place.container, name, image, owner)]}}
+    try:
+        cluster.patch("pods", place.pod, change, place.namespace, how="strategic", subresource="ephemeralcontainers")
+    except ApiError as error:
+        remedy = f"Let the admission policy admit ephemeral containers of the image {image}."
+        raise FaultFailed(f"{place} was refused the ephemeral container for a crash: {error}. {remedy}") from error
+
+    def look(_: Deadline) -> str:
+        state = status_of(cluster.get("pods", place.pod, place.namespace), name).get("state", {})
+        trouble = state.get("terminated") or state.get("waiting") or {}
+        if "terminated" in state or "Err" in trouble.get("reason", "") or "BackOff" in trouble.get("reason", ""):
+            raise FaultFailed(
+                f"The ephemeral container for the crash of {place} does not run: {trouble.get('reason')}, "
+                f"{trouble.get('message', 'no message')}. Name an image in observer.image that this pod may pull."
+            )
+        return next(iter(state), "not started")
+
+    seen(look, equal_to("running"), _START_S, f"The ephemeral container {name} must run in {place}")
+    shared = pod["spec"].get("shareProcessNamespace") or pod["spec"].get("hostPID")
+    return Agent(place, name, status_of(pod, place.container)["containerID"].rpartition("/")[2] if shared else "")

@@ -1,0 +1,361 @@
+"""What must be true before anything may be broken; each refusal is one sentence with its remedy."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.faults import intents
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.rbac import Permission, lacking
+from holdfast.kube.workloads import Workload, claims_of, instances, is_finished, is_ready, restarted_again, takes_pods
+from holdfast.observer.install import NAMESPACE
+
+Json = dict[str, Any]
+
+_LONGEST_S = 600.0  # seconds of one fault: twice the longest that a promise asks for, and still a coffee break
+_MOST_OPEN = 4  # faults of one run at the same time: more is no failure that a promise speaks of
+RUSH = "rush"  # the kind of fault that is load
+_WORKLOADS = ("deployments", "statefulsets")
+
+
+@dataclass(frozen=True, slots=True)
+class Reach:
+    """How far a fault goes: whom it hits and for how long. `machines` are hit with everything on them."""
+
+    pods: Sequence[tuple[str, str]] = ()  # namespace and name
+    machines: Sequence[str] = ()
+    seconds: float = 0.0
+    target: str = ""  # in words
+
+
+_BOOKKEEPING = (
+    Permission("create", "configmaps", NAMESPACE),
+    Permission("delete", "configmaps", NAMESPACE),
+    Permission("create", "leases", NAMESPACE),
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Guards:
+    """The conditions of one platform, from its profile; `check` asks them all and changes nothing."""
+
+    cluster: Cluster
+    run: str
+    context: str = ""  # the only context allowed; empty: any
+    fingerprint: str = ""  # uid of the namespace kube-system; empty: any cluster
+    opt_in: str = "holdfast.dev/faults=allowed"
+    system: str = ""  # the only namespace that may be hit; empty: any that has agreed
+    parts: Mapping[str, Workload] = field(default_factory=dict)  # whose instances may be hit, by the profile's words
+    destructive: bool = True  # whether a whole part or a machine may be taken away
+    watched: bool = False  # whether the janitor and the life sign of the run must be there
+    _protected: tuple[str, ...] = field(default=("default", NAMESPACE), repr=False)
+
+    def check(
+        self, namespace: str, rights: Sequence[Permission], *, alongside: bool = False, reach: Reach | None = None
+    ) -> None:
+        """Raises Refusal unless a fault in this namespace (empty: of a machine) is allowed now.
+
+        `alongside` allows a second fault of the same run, and a system that is no longer whole.
+        """
+        try:
+            self._ask(namespace, rights, alongside, reach or Reach())
+        except ApiError as error:
+            raise Refusal(
+                f"Nobody could make sure that this is safe to break ({error}).",
+                "Let the account read what is asked here, or wait until the cluster answers.",
+                ExitCode.MISSING_RIGHT if error.status in (401, 403) else ExitCode.UNSAFE_TARGET,
+            ) from error
+
+    def check_place(self, namespace: str) -> None:
+        """The part of `check` that must hold before even the janitor is brought into a cluster."""
+        try:
+            self._right_cluster()
+            self._right_namespace(namespace)
+            self._rights(_BOOKKEEPING)
+        except ApiError as error:
+            raise Refusal(
+                f"Nobody could make sure that this is the right place ({error}).", "", ExitCode.UNSAFE_TARGET
+            ) from error
+
+    def _ask(self, namespace: str, rights: Sequence[Permission], alongside: bool, reach: Reach) -> None:
+        self._right_cluster()
+        for one in dict.fromkeys([namespace, *(place for place, _ in reach.pods)]):
+            if one:
+                self._right_namespace(one)
+        self._bounded(reach)
+        self._rights([*_BOOKKEEPING, *rights])
+        self._nothing_open(alongside, reach)
+        self._mended_by_somebody(alongside)
+        home = namespace or self.system  # what is on a machine is looked at where the system lives
+        own = {word: instances(self.cluster, home, part) for word, part in self.parts.items()}
+        self._data_stays(home)
+        hit = _hit(own, reach) if reach.pods or not reach.target else own
+        self._nothing_paused(home, list(hit))
+        self._come_back([pod for pods in hit.values() for pod in pods])
+        if namespace and not alongside:
+            self._whole(namespace, own)
+        self._blast_radius(reach, own)
+
+    def _right_cluster(self) -> None:
+        if self.context and self.cluster.context != self.context:
+            raise Refusal(
+                f"The profile allows faults under the context {self.context} only, this is {self.cluster.context}.",
+                f"Choose it with HOLDFAST_CONTEXT={self.context}, or name this one in the profile (cluster.context).",
+                ExitCode.WRONG_CONTEXT,
+            )
+        if not self.fingerprint:
+            return
+        found = self.cluster.get("namespaces", "kube-system")["metadata"]["uid"]
+        if found != self.fingerprint:
+            raise Refusal(
+                f"This is another cluster than the profile was written for (its kube-system has uid {found}).",
+                "Check the kubeconfig, or correct cluster.fingerprint in the profile.",
+                ExitCode.UNSAFE_TARGET,
+            )
+
+    def _right_namespace(self, namespace: str) -> None:
+        if namespace in self._protected or namespace.startswith("kube-"):
+            raise Refusal(
+                f"Nothing is ever broken in the namespace {namespace}.",
+                "Let the system under test live in a namespace of its own.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        if self.system and namespace != self.system:
+            raise Refusal(
+                f"The system under test lives in {self.system}, not in {namespace}.",
+                "Correct cluster.namespace in the profile, or leave the other namespace alone.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        label, _, value = self.opt_in.partition("=")
+        try:
+            body = self.cluster.get("namespaces", namespace)
+        except NotFound as error:
+            raise Refusal(
+                f"There is no namespace {namespace}.",
+                "Deliver the system first, or correct cluster.namespace in the profile.",
+                ExitCode.UNSAFE_TARGET,
+            ) from error
+        if "deletionTimestamp" in body["metadata"]:
+            raise Refusal(
+                f"The namespace {namespace} is being removed.", "Deliver the system first.", ExitCode.UNSAFE_TARGET
+            )
+        if not label or body["metadata"].get("labels", {}).get(label) != value:
+            raise Refusal(
+                f"The namespace {namespace} has not agreed to faults.",
+                f"If it is meant for tests: kubectl label namespace {namespace} {self.opt_in}",
+                ExitCode.UNSAFE_TARGET,
+            )
+
+    def _rights(self, rights: Sequence[Permission]) -> None:
+        missing = lacking(self.cluster, rights)
+        if missing:
+            raise Refusal(
+                f"This account may not {', '.join(str(right) for right in missing)}.",
+                "Grant it (`uv run holdfast rights` prints what the suite needs), or run nothing that breaks things.",
+                ExitCode.MISSING_RIGHT,
+            )
+
+    def _bounded(self, reach: Reach) -> None:
+        """A fault has an end, and not one that nobody lives to see."""
+        if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= _LONGEST_S):
+            raise Refusal(
+                f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
+                f"Let it end after {_LONGEST_S:g} s at most.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        if (reach.machines or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
+            raise Refusal(
+                f"An instance is named twice in {reach.target}.", "Name each of them once.", ExitCode.UNSAFE_TARGET
+            )
+
+    def _nothing_open(self, alongside: bool, reach: Reach) -> None:
+        found = intents.read_all(self.cluster)
+        for intent in found:
+            if alongside and intent.run == self.run and not (reach.target and intent.target == reach.target):
+                continue
+            raise Refusal(
+                f"A fault is still open: {intent.kind} at {intent.target}, of run {intent.run}.",
+                "Wait until it is over, or end it now: uv run holdfast halt",
+                ExitCode.IN_THE_WAY,
+            )
+        # A rush is made larger step by step, and is one fault however many steps it takes.
+        count = len({intent.kind if intent.kind == RUSH else intent.name for intent in found})
+        if count >= _MOST_OPEN:
+            raise Refusal(f"{count} faults are open already.", "End some of them first.", ExitCode.IN_THE_WAY)
+
+    def _mended_by_somebody(self, alongside: bool) -> None:
+        """If this process died now, somebody in the cluster must notice and mend."""
+        if not self.watched:
+            return
+        try:
+            self.cluster.get("leases", f"run-{self.run}", NAMESPACE)
+            ready = self.cluster.get("deployments", "janitor", NAMESPACE).get("status", {}).get("readyReplicas", 0)
+        except NotFound as error:
+            raise Refusal(
+                f"Nobody would mend what this run breaks ({error}).",
+                "Start the run again: it brings the janitor and its own life sign.",
+                ExitCode.UNSAFE_TARGET,
+            ) from error
+        if not ready and not alongside:
+            raise Refusal(
+                "The janitor, who mends what a dead run has broken, is not ready.",
+                f"Look at it first: kubectl -n {NAMESPACE} describe deployment janitor",
+                ExitCode.UNSAFE_TARGET,
+            )
+
+    def _data_stays(self, namespace: str) -> None:
+        """A claim that is about to be removed waits for the end of its pod only, and takes the data with it."""
+        claims = self.cluster.list("persistentvolumeclaims", namespace)
+        going = {body["metadata"]["name"] for body in claims if "deletionTimestamp" in body["metadata"]}
+        pods = self.cluster.list("pods", namespace) if going else ()
+        for pod in (pod for pod in pods if not is_finished(pod)):  # no fault ends one that has ended
+            for claim in going.intersection(claims_of(pod).values()):
+                raise Refusal(
+                    f"The claim {claim} is being removed: its data would go with the pod {pod['metadata']['name']}.",
+                    f"Save the data and make a new claim for it: kubectl -n {namespace} describe pvc {claim}",
+                    ExitCode.UNSAFE_TARGET,
+                )
+
+    def _nothing_paused(self, namespace: str, words: Sequence[str]) -> None:
+        names = {self.parts[word].name for word in words}
+        for body in self.cluster.list("deployments", namespace) if names else ():
+            if body["metadata"]["name"] in names:
+                refuse_paused(body, namespace)
+
+    def _come_back(self, pods: Sequence[Json]) -> None:
+        """What is lost on a cordoned machine may stay away: nothing new is placed there, and not all fits elsewhere."""
+        nodes = self.cluster.list("nodes") if pods else ()
+        cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}
+        for pod in pods:
+            machine = pod.get("spec", {}).get("nodeName")
+            if machine in cordoned:
+                raise Refusal(
+                    f"The machine {machine} is cordoned, so {pod['metadata']['name']} might not come back.",
+                    f"End its maintenance first: kubectl uncordon {machine}",
+                    ExitCode.UNSAFE_TARGET,
+                )
+
+    def _whole(self, namespace: str, own: Mapping[str, Sequence[Json]]) -> None:
+        """Nothing of the system may be away already: a second blow would be judged as the first one's effect.
+
+        Who else lives in its namespace, and how he is, is nobody's concern here.
+        """
+        if self.parts and not any(own.values()):
+            raise Refusal(f"There is nothing in {namespace}.", "Deliver the system first.", ExitCode.UNSAFE_TARGET)
+        for pod in (pod for pods in own.values() for pod in pods if not is_ready(pod)):
+            name, leaving = pod["metadata"]["name"], "deletionTimestamp" in pod["metadata"]
+            raise Refusal(
+                f"The pod {name} in {namespace} is {'still on its way out' if leaving else 'not ready already'}.",
+                f"Wait until it is gone: kubectl -n {namespace} wait --for=delete pod/{name}"
+                if leaving
+                else f"Look at it first: kubectl -n {namespace} describe pod {name}",
+                ExitCode.UNSAFE_TARGET,
+            )
+        names = {part.name for part in self.parts.values()}
+        for kind in _WORKLOADS:
+            for workload in self.cluster.list(kind, namespace):
+                if workload["metadata"]["name"] in names:
+                    self._complete(kind, workload, namespace)
+
+    def _complete(self, kind: str, workload: Json, namespace: str) -> None:
+        """A pod that is not even there yet is missing as well, and one under replacement is about to be."""
+        wanted, status = workload.get("spec", {}).get("replicas", 1), workload.get("status", {})
+        behind = status.get("observedGeneration", 0) < workload["metadata"].get("generation", 0)
+        if status.get("readyReplicas", 0) < wanted or behind:
+            name = workload["metadata"]["name"]
+            raise Refusal(
+                f"{name} in {namespace} has {status.get('readyReplicas', 0)} of {wanted} instances"
+                f"{', and a change is under way' if behind else ''}.",
+                f"Look at it first: kubectl -n {namespace} describe {kind} {name}",
+                ExitCode.UNSAFE_TARGET,
+            )
+
+    def _blast_radius(self, reach: Reach, own: Mapping[str, Sequence[Json]]) -> None:
+        """Only instances of the system's parts are hit, and all of a part at once only where that is allowed."""
+        if reach.machines and not self.destructive:
+            raise Refusal(
+                f"The profile does not allow to take machines away ({', '.join(reach.machines)}).",
+                "Leave out lacks.destructive in the profile where the cluster is for tests.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        if reach.target and not (reach.machines or reach.pods or self.destructive):
+            raise Refusal(
+                f"Whom it hits is not said: {reach.target}; and the profile does not allow to hit everything.",
+                "Leave out lacks.destructive in the profile where the system is for tests.",
+                ExitCode.UNSAFE_TARGET,
+            )
+        known = {pod["metadata"]["name"] for pods in own.values() for pod in pods}
+        for namespace, name in reach.pods if self.parts else ():
+            if name not in known:
+                self._refuse_stranger(namespace, name)
+        for word in () if self.destructive else _hit(own, reach):
+            if not any(self._lives(pod) and not _is_hit(pod, reach) for pod in own[word]):
+                raise Refusal(
+                    f"Nothing of the part {word} would be left, and the profile does not allow that.",
+                    "Leave out lacks.destructive in the profile where the system is for tests.",
+                    ExitCode.UNSAFE_TARGET,
+                )
+
+    def _lives(self, pod: Json) -> bool:
+        """What is restarted again and again is ready for moments only."""
+        return is_ready(pod) and all(one.until <= self.cluster.now() for one in restarted_again(pod["status"]))
+
+    def _refuse_stranger(self, namespace: str, name: str) -> None:
+        try:
+            self.cluster.get("pods", name, namespace)
+        except NotFound as error:
+            raise Refusal(
+                f"There is no pod {name} in {namespace}.", "Ask anew who is there.", ExitCode.UNSAFE_TARGET
+            ) from error
+        raise Refusal(
+            f"The pod {name} in {namespace} belongs to no part of the system.",
+            "Name its workload in the profile, or leave the pod alone.",
+            ExitCode.UNSAFE_TARGET,
+        )
+
+
+def _hit(own: Mapping[str, Sequence[Json]], reach: Reach) -> dict[str, list[Json]]:
+    """The parts of which a fault names instances, with those."""
+    found = {word: [pod for pod in pods if _is_hit(pod, reach)] for word, pods in own.items()}
+    return {word: pods for word, pods in found.items() if pods}
+
+
+def _is_hit(pod: Json, reach: Reach) -> bool:
+    return pod["metadata"]["name"] in {name for _, name in reach.pods}
+
+
+def refuse_paused(deployment: Json, namespace: str) -> None:
+    """Raises Refusal when the rollout of a Deployment stands still: nothing that is released would come."""
+    name = deployment["metadata"]["name"]
+    if deployment["spec"].get("paused"):
+        raise Refusal(
+            f"{name} is paused.",
+            f"Resume it: kubectl -n {namespace} rollout resume deployment/{name}",
+            ExitCode.UNSAFE_TARGET,
+        )
+
+
+def refuse_control_plane(cluster: Cluster, machine: str) -> None:
+    """Raises Refusal unless a machine exists, is Ready, carries no control plane, and is not the last one."""
+    nodes = {node["metadata"]["name"]: node for node in cluster.list("nodes")}
+    remedy = f"There are {', '.join(sorted(nodes))}."
+    if machine not in nodes:
+        raise Refusal(f"There is no machine {machine}.", remedy, ExitCode.UNSAFE_TARGET)
+    if "node-role.kubernetes.io/control-plane" in nodes[machine]["metadata"].get("labels", {}):
+        raise Refusal(
+            f"The machine {machine} carries the control plane: with it gone, nothing could be observed or mended.",
+            "Move what is to be hit to another machine first.",
+            ExitCode.UNSAFE_TARGET,
+        )
+    away = [name for name, node in nodes.items() if not takes_pods(node)]
+    if away:
+        raise Refusal(
+            f"The machine {away[0]} is not ready already, or cordoned.",
+            "Wait until all machines are ready and take new instances: kubectl get nodes",
+            ExitCode.UNSAFE_TARGET,
+        )

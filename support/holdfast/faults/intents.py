@@ -1,0 +1,180 @@
+"""Intents: what is about to be broken and how to mend it, written into the cluster before anything is touched.
+
+A person reads them with: kubectl -n holdfast get configmaps -l holdfast.dev/intent=true -o yaml
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast.kube.client import Cluster
+from holdfast.kube.kinds import kind_of
+from holdfast.observer.install import NAMESPACE
+
+Json = dict[str, Any]
+
+INTENT = "holdfast.dev/intent"
+RUN = "holdfast.dev/run"
+LABELS = f"{INTENT}=true"
+
+
+@dataclass(frozen=True, slots=True)
+class InContainer:
+    """Mended by a command in a container, as long as the pod is still the same.
+
+    Without a uid whichever pod has the name then is meant: what is to be mended outlives the pod, as a volume does.
+    """
+
+    namespace: str
+    pod: str
+    uid: str
+    container: str
+    command: Sequence[str]
+
+    def data(self) -> Json:
+        """As the janitor reads it."""
+        return {
+            "by": "command",
+            "namespace": self.namespace,
+            "pod": self.pod,
+            "uid": self.uid,
+            "container": self.container,
+            "command": list(self.command),
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class ByPlatform:
+    """Mended by the platform that carries the machines; it has armed the end itself before the fault."""
+
+    end: str  # a method of the platform's node faults: power_on, reconnect, unfreeze
+    machine: str
+
+    def data(self) -> Json:
+        """As the janitor reads it: nothing that it could do."""
+        return {"by": "platform", "end": self.end, "machine": self.machine}
+
+
+@dataclass(frozen=True, slots=True)
+class ByItself:
+    """Nothing to mend: the system replaces what was lost."""
+
+    why: str
+
+    def data(self) -> Json:
+        """As the janitor reads it."""
+        return {"by": "itself", "why": self.why}
+
+
+@dataclass(frozen=True, slots=True)
+class ByPatch:
+    """Mended by putting a part of an object back as it was, as long as it is still the same object."""
+
+    namespace: str
+    kind: str  # as the cluster client calls it, such as deployments
+    name: str
+    uid: str
+    patch: Sequence[Json]  # a JSON patch
+
+    def is_done(self, cluster: Cluster) -> bool:
+        """Whether the same object is as it was already. Raises ApiError."""
+        body = cluster.get(self.kind, self.name, self.namespace)
+        as_before = all(_at(body, one["path"]) == one["value"] for one in self.patch)
+        return as_before and bool(body["metadata"]["uid"] == self.uid)
+
+    def data(self) -> Json:
+        """As the janitor reads it."""
+        return {
+            "by": "patch",
+            "namespace": self.namespace,
+            "kind": self.kind,
+            "name": self.name,
+            "uid": self.uid,
+            "path": kind_of(self.kind).path(self.namespace, self.name),
+            "patch": list(self.patch),
+        }
+
+
+def _at(body: Json, path: str) -> Any:
+    """What stands at a path of a JSON patch, None when nothing does."""
+    found: Any = body
+    for key in path.strip("/").split("/"):
+        found = (found or {}).get(key)
+    return found
+
+
+Remedy = InContainer | ByPlatform | ByPatch | ByItself
+
+
+@dataclass(frozen=True, slots=True)
+class Intent:
+    """One fault as it stands in the cluster."""
+
+    name: str
+    run: str
+    kind: str
+    target: str
+    original: str  # what it was like before, in words
+    seconds: float  # after its creation, by the API server's clock, it is to be mended by whoever sees it
+    remedies: Sequence[Remedy]
+
+    def body(self) -> Json:
+        """The ConfigMap."""
+        return {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": self.name, "namespace": NAMESPACE, "labels": {INTENT: "true", RUN: self.run}},
+            "data": {
+                "kind": self.kind,
+                "target": self.target,
+                "original": self.original,
+                "seconds": f"{self.seconds:g}",  # from the creation time on
+                "revert": json.dumps([remedy.data() for remedy in self.remedies], indent=1),
+            },
+        }
+
+
+def write(cluster: Cluster, intent: Intent) -> None:
+    """Writes the intent down; nothing may be injected when this raises."""
+    cluster.create("configmaps", intent.body(), NAMESPACE)
+
+
+def postpone(cluster: Cluster, intent: Intent, seconds: float) -> None:
+    """It is to be mended so many seconds later than was written down."""
+    cluster.patch("configmaps", intent.name, {"data": {"seconds": f"{intent.seconds + seconds:.0f}"}}, NAMESPACE)
+
+
+def remove(cluster: Cluster, name: str) -> None:
+    """The fault is over and was seen to be."""
+    cluster.delete("configmaps", name, NAMESPACE)
+
+
+def read_all(cluster: Cluster) -> list[Intent]:
+    """Every fault that is written down, of any run."""
+    return [_from(body) for body in cluster.list("configmaps", NAMESPACE, labels=LABELS)]
+
+
+def _from(body: Json) -> Intent:
+    data, metadata = body.get("data", {}), body["metadata"]
+    return Intent(
+        name=metadata["name"],
+        run=metadata.get("labels", {}).get(RUN, ""),
+        kind=data.get("kind", ""),
+        target=data.get("target", ""),
+        original=data.get("original", ""),
+        seconds=float(data.get("seconds", 0)),
+        remedies=[_remedy(told) for told in json.loads(data.get("revert", "[]"))],
+    )
+
+
+def _remedy(told: Json) -> Remedy:
+    if told["by"] == "command":
+        return InContainer(told["namespace"], told["pod"], told["uid"], told["container"], told["command"])
+    if told["by"] == "platform":
+        return ByPlatform(told["end"], told["machine"])
+    if told["by"] == "patch":
+        return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"])
+    return ByItself(told.get("why", ""))

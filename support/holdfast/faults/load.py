@@ -1,0 +1,78 @@
+"""A rush of requests, which ends by itself."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to
+
+from holdfast.base.waiting import Deadline
+from holdfast.faults.guards import RUSH
+from holdfast.faults.intents import ByItself, Remedy
+from holdfast.faults.proof import seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.rbac import Permission
+from holdfast.observer.install import NAMESPACE
+from holdfast.observer.load import LoadRun
+
+
+@dataclass(slots=True)
+class Rush:
+    """Load on the system behind `namespace`, from inside the cluster."""
+
+    namespace: str
+    load: LoadRun
+    kind: str = field(default=RUSH, init=False)
+
+    @property
+    def target(self) -> str:
+        """Which system, and how much."""
+        return f"{self.namespace} ({self.load.plan.requests} requests in {self.load.plan.seconds} s)"
+
+    @property
+    def seconds(self) -> float:
+        """When it is over."""
+        return float(self.load.plan.seconds)
+
+    def rights(self) -> Sequence[Permission]:
+        """Jobs in the suite's own namespace."""
+        return [Permission("create", "jobs", NAMESPACE), Permission("create", "secrets", NAMESPACE)]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """Nothing to look at: the guards have seen the system whole."""
+        del cluster
+        return "no rush"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """Its own deadline."""
+        return [ByItself(f"the Job {self.load.name} ends by its own deadline and removes itself")]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Starts it."""
+        del cluster
+        self.load.start()
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """The first requests have been made."""
+        del cluster
+
+        def look(_: Deadline) -> str:
+            return self.load.held_up()
+
+        seen(look, equal_to(""), within, "The load must begin")
+        return f"{self.load.name} makes requests"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Ends it and takes it away."""
+        del cluster
+        self.load.remove()
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Nothing of it runs any more."""
+
+        def look(_: Deadline) -> int:
+            return len(cluster.list("pods", NAMESPACE, f"job-name={self.load.name}"))
+
+        seen(look, equal_to(0), within, "The load must be gone")
+        return f"{self.load.name} is gone"

@@ -1,0 +1,91 @@
+"""Some ways into or out of one pod are cut, by a container in it that may change its packet filter."""
+
+from __future__ import annotations
+
+import contextlib
+import secrets
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to, greater_than
+
+from holdfast.faults.intents import InContainer, Remedy
+from holdfast.faults.processes import InOneContainer, Place, container_state
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import NotFound
+
+
+@dataclass(slots=True)
+class PacketsDropped(InOneContainer):
+    """Drops packets for `seconds`; the end is armed inside the pod before. The machine's own checks still arrive."""
+
+    place: Place
+    inward: Sequence[tuple[str, int]]  # from this address to this port of the pod
+    outward: Sequence[int]  # to these ports of anybody
+    seconds: float
+    kind: str = field(default="ways-cut", init=False)
+    # Of its own, so that the end of an earlier cut does not end this one.
+    _chain: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(4)}", init=False)
+    _uid: str = field(default="", init=False)
+
+    @property
+    def target(self) -> str:
+        """Which ways of which pod."""
+        return f"the ways {'to and from' if self.outward else 'to'} {self.place}"
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The pod is ready."""
+        self._uid = container_state(cluster, self.place, must_be_ready=True).uid
+        return "open"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """Take the rules away."""
+        place = self.place
+        return [InContainer(place.namespace, place.pod, self._uid, place.container, ["sh", "-c", self._opening])]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Cuts."""
+        armed = f"setsid sh -c {shlex.quote(f'sleep {self.seconds:g}; {self._opening}')} </dev/null >/dev/null 2>&1 &"
+        rules = [f"-N {self._chain}", f"-A {self._chain} -j DROP", *(f"-I {rule}" for rule in self._rules)]
+        self._run(cluster, "\n".join(["set -e", "command -v setsid", armed, *(f"iptables -w {one}" for one in rules)]))
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """A packet has been dropped."""
+        count = f"iptables -w -L {self._chain} -n -v -x | awk '$3 == \"DROP\" {{print $1}}'"
+        reason = f"A packet must be dropped on {self.target}"
+        dropped = seen(
+            lambda _: int(self._run(cluster, count) or 0), greater_than(0), min(within, self.seconds), reason
+        )
+        return f"{dropped} packets were dropped on {self.target}"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Opens them; a pod that is gone has nothing left to mend."""
+        with contextlib.suppress(NotFound):
+            self._run(cluster, self._opening)
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """No rule of it is left."""
+        reason = f"{self.target} must be open"
+        seen(lambda _: self._chain in self._run(cluster, "iptables -w -S"), equal_to(False), within, reason)
+        return f"{self.target} are open"
+
+    @property
+    def _rules(self) -> list[str]:
+        rules = [f"INPUT -p tcp -s {source} --dport {port}" for source, port in self.inward]
+        rules += [f"OUTPUT -p tcp --dport {port}" for port in self.outward]
+        return [f"{rule} -j {self._chain}" for rule in rules]
+
+    @property
+    def _opening(self) -> str:
+        """Harmless when they are open already."""
+        rules = [f"-F {self._chain}", *(f"-D {rule}" for rule in self._rules), f"-X {self._chain}"]
+        return "; ".join([*(f"iptables -w {one} 2>/dev/null" for one in rules), "true"])
+
+    def _run(self, cluster: Cluster, script: str) -> str:
+        place = self.place
+        answer = cluster.exec(place.namespace, place.pod, ["sh", "-c", script], container=place.container)
+        if answer.code:
+            raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")
+        return answer.stdout.strip()

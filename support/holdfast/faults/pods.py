@@ -1,0 +1,154 @@
+"""Pods are deleted, with their own or the shortest grace period, or asked for as maintenance does."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import LeavesNothing
+from holdfast.faults.proof import seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.rbac import Permission
+from holdfast.kube.workloads import is_ready
+
+# Seconds of notice by force. With none the API server would forget the pod at once, and a successor of the same name
+# could open the same files while the old one still writes them; the processes have no more time for it either way.
+BY_FORCE = 1
+
+
+@dataclass(slots=True)
+class PodDeleted(LeavesNothing):
+    """Deletes a pod: with its own notice, or by force."""
+
+    namespace: str
+    pod: str
+    by_force: bool = False
+    kind: str = field(default="pod-deleted", init=False)
+    seconds: float = field(default=0.0, init=False)
+    why: str = field(default="the pod's controller makes another one", init=False)
+    _uid: str = field(default="", init=False)
+
+    @property
+    def target(self) -> str:
+        """Which pod, and how."""
+        return f"{self.namespace}/{self.pod} ({'by force' if self.by_force else 'graceful'})"
+
+    def rights(self) -> Sequence[Permission]:
+        """Deleting pods."""
+        return [Permission("delete", "pods", self.namespace)]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The pod exists and is ready."""
+        pod = cluster.get("pods", self.pod, self.namespace)
+        if not is_ready(pod):
+            raise Refusal(
+                f"The pod {self.pod} is not ready already.", "Wait until the system is whole.", ExitCode.UNSAFE_TARGET
+            )
+        self._uid = pod["metadata"]["uid"]
+        return f"uid {self._uid}"
+
+    def inject(self, cluster: Cluster) -> None:
+        """Deletes it."""
+        cluster.delete("pods", self.pod, self.namespace, grace=BY_FORCE if self.by_force else None)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """No pod of this uid exists any more."""
+
+        def look(_: Deadline) -> bool:
+            return _is_there(cluster, self.namespace, self.pod, self._uid)
+
+        seen(look, equal_to(False), within, f"The pod {self.pod} must be gone")
+        return f"pod {self.pod} with uid {self._uid} is gone"
+
+
+_NOT_NOW = 429  # from a disruption budget, but also from API Priority and Fairness or a proxy
+_BUDGET = "DisruptionBudget"  # the cause that tells them apart
+_UNDECIDED = "still being processed"  # with that cause, while the budget's status is behind its spec
+_THROTTLED_S = 15.0  # seconds for which an eviction is repeated; the API server asks for pauses of up to 10
+
+
+@dataclass(slots=True)
+class PodsEvicted(LeavesNothing):
+    """Asks for several pods, one straight after the other, before any of them can be replaced.
+
+    A budget's refusal is no failure of the fault: `refused` tells it afterwards, by pod. Any other 429 is repeated, and
+    `delayed` has the pods for which that was needed.
+    """
+
+    namespace: str
+    pods: Sequence[str]
+    kind: str = field(default="pods-evicted", init=False)
+    seconds: float = field(default=0.0, init=False)
+    why: str = field(default="the controllers of the pods make others", init=False)
+    refused: dict[str, str] = field(default_factory=dict, init=False)
+    delayed: set[str] = field(default_factory=set, init=False)
+    _uids: dict[str, str] = field(default_factory=dict, init=False)
+
+    @property
+    def target(self) -> str:
+        """Which pods."""
+        return f"{self.namespace}/{', '.join(self.pods)}"
+
+    def rights(self) -> Sequence[Permission]:
+        """Asking for pods as maintenance does."""
+        return [Permission("create", "pods", self.namespace, "eviction")]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The pods exist and are ready."""
+        for name in self.pods:
+            pod = cluster.get("pods", name, self.namespace)
+            if not is_ready(pod):
+                raise Refusal(
+                    f"The pod {name} is not ready already.", "Wait until the system is whole.", ExitCode.UNSAFE_TARGET
+                )
+            self._uids[name] = pod["metadata"]["uid"]
+        return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
+
+    def inject(self, cluster: Cluster) -> None:
+        """Asks for them in their order. Raises FaultFailed when the API server goes on throttling."""
+        for name in self.pods:
+            if self._ask(cluster, name):
+                self._repeat(cluster, name)
+
+    def _ask(self, cluster: Cluster, name: str) -> str:
+        """The words of a 429 that decides nothing; empty when the pod was granted, or refused by its budget."""
+        try:
+            cluster.evict(name, self.namespace)
+        except ApiError as error:
+            if error.status != _NOT_NOW:
+                raise
+            if _BUDGET not in error.causes or _UNDECIDED in error.causes[_BUDGET]:
+                return error.causes.get(_BUDGET) or str(error)
+            self.refused[name] = error.message
+        return ""
+
+    def _repeat(self, cluster: Cluster, name: str) -> None:
+        self.delayed.add(name)
+        reason = (
+            f"The eviction of {name} is answered with 429, but not refused by a disruption budget. "
+            "Run it again when the API server is less busy, or give this account a FlowSchema of higher priority"
+        )
+        seen(lambda _: self._ask(cluster, name), equal_to(""), _THROTTLED_S, reason)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """No pod that was granted exists any more, and those that were refused are still there."""
+
+        def look(_: Deadline) -> list[str]:
+            granted = {name: uid for name, uid in self._uids.items() if name not in self.refused}
+            return [name for name, uid in granted.items() if _is_there(cluster, self.namespace, name, uid)]
+
+        seen(look, equal_to([]), within, f"The granted ones of {self.target} must be gone")
+        granted = [name for name in self.pods if name not in self.refused]
+        return f"granted: {', '.join(granted) or 'none'}; refused: {', '.join(self.refused) or 'none'}"
+
+
+def _is_there(cluster: Cluster, namespace: str, name: str, uid: str) -> bool:
+    try:
+        return bool(cluster.get("pods", name, namespace)["metadata"]["uid"] == uid)
+    except NotFound:
+        return False

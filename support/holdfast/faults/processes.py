@@ -1,0 +1,190 @@
+"""Processes inside a pod: where they are, and freezing them for a time."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from hamcrest import equal_to, not_
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Deadline
+from holdfast.faults import scripts
+from holdfast.faults.intents import InContainer, Remedy
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.scripts import Processes
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.execution import ExecResult
+from holdfast.kube.rbac import Permission
+from holdfast.kube.workloads import is_ready
+
+Json = dict[str, Any]
+
+_COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
+_NOT_RUN = 500  # the status with which the runtime says that it could not start a command
+_STOPPED = "T"  # the state that /proc shows for a stopped process
+# Ended by itself meanwhile: a child of a process that stands still remains as a zombie, and runs nothing.
+_ENDED = {"gone", "Z"}
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """One container of one pod."""
+
+    namespace: str
+    pod: str
+    container: str
+    port: int = field(default=0, compare=False)  # on which its server listens; 0: unknown
+
+    def __str__(self) -> str:
+        return f"{self.namespace}/{self.pod}"
+
+
+class InOneContainer:
+    """The part of a fault that strikes one container by commands in it."""
+
+    __slots__ = ()
+    place: Place
+
+    @property
+    def namespace(self) -> str:
+        """The namespace of its pod."""
+        return self.place.namespace
+
+    def rights(self) -> Sequence[Permission]:
+        """Commands in the pod."""
+        return [Permission("create", "pods", self.namespace, "exec")]
+
+
+@dataclass(frozen=True, slots=True)
+class ContainerState:
+    """Which pod and which start of its container this is."""
+
+    uid: str
+    started: str  # id of the running container, empty while there is none
+    restarts: int
+
+
+@dataclass(slots=True)
+class ProcessesFrozen:
+    """Stops processes in one or several pods for `seconds`; each pod's end is armed inside it before the stop."""
+
+    places: Sequence[Place]
+    which: Sequence[Processes]
+    seconds: float
+    kind: str = field(default="processes-frozen", init=False)
+    _uids: dict[Place, str] = field(default_factory=dict, init=False)
+    _pids: dict[Place, list[int]] = field(default_factory=dict, init=False)
+
+    @property
+    def target(self) -> str:
+        """Which processes of which pods."""
+        return f"{' and '.join(self.which)} in {', '.join(str(place) for place in self.places)}"
+
+    @property
+    def namespace(self) -> str:
+        """The namespace of the pods."""
+        return self.places[0].namespace
+
+    def rights(self) -> Sequence[Permission]:
+        """Commands in the pods."""
+        return [Permission("create", "pods", self.namespace, "exec")]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The pods are ready."""
+        self._uids = {place: container_state(cluster, place, must_be_ready=True).uid for place in self.places}
+        return "running"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """Let everything go on that stands still."""
+        return [
+            InContainer(place.namespace, place.pod, self._uids[place], place.container, scripts.resume())
+            for place in self.places
+        ]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Stops them, pod after pod."""
+        for place in self.places:
+            told = _run(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
+            self._pids[place] = [int(word) for word in told.split()]
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Every process that still exists is stopped, and there is at least one in each pod."""
+        for place, pids in self._pids.items():
+            seen(self._states(cluster, place, pids), equal_to({_STOPPED}), within, f"{place} must stand still")
+        return ", ".join(f"{place}: {len(pids)} processes in state T" for place, pids in self._pids.items())
+
+    def revert(self, cluster: Cluster) -> None:
+        """Lets them go on; a pod that is gone has nothing left to mend."""
+        for place in self.places:
+            with contextlib.suppress(NotFound):
+                _run(cluster, place, scripts.resume())
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """None of them is stopped any more."""
+        for place, pids in self._pids.items():
+            look = self._states(cluster, place, pids)
+            seen(look, not_(equal_to({_STOPPED})), within, f"{place} must go on")
+        return "no process is stopped"
+
+    def _states(self, cluster: Cluster, place: Place, pids: Sequence[int]) -> Callable[[Deadline], set[str]]:
+        def look(_: Deadline) -> set[str]:
+            lines = _run(cluster, place, scripts.states(pids)).splitlines()
+            found = {line.split()[1] for line in lines}
+            return {_STOPPED} if found - _ENDED == {_STOPPED} else found - {_STOPPED}
+
+        return look
+
+
+def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
+    """Why a shell in the container cannot signal these processes; empty when it can."""
+    try:
+        answer = execute(cluster, place, scripts.find(which, place.port))
+    except ApiError as error:
+        if error.status != _NOT_RUN:
+            raise
+        return f"the image of {place} has no shell" if '"sh"' in str(error) else f"no command runs in {place}: {error}"
+    if answer.code == scripts.PROCESS_1:
+        return f"process 1 of {place} does the work itself, and nothing in its container can stop it"
+    if answer.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
+        return f"its processes are out of reach in {place} ({answer.stderr.strip()})"
+    return f"the image of {place} lacks a shell, awk or grep" if answer.code else ""
+
+
+def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
+    """Why these processes of a container cannot be frozen, with the remedy if there is one; empty when they can."""
+    try:
+        why = out_of_reach(cluster, place, which)
+    except ApiError as error:
+        return f"no command can be run in {place}: {error}"
+    remedy = " (an init process before it, or shareProcessNamespace in its pod, allows it)"
+    return why + remedy if why.startswith("process 1") else why
+
+
+def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = False) -> ContainerState:
+    """How a container stands. Raises NotFound; Refusal when it must be ready and is not."""
+    pod = cluster.get("pods", place.pod, place.namespace)
+    if must_be_ready and not is_ready(pod):
+        raise Refusal(
+            f"The pod {place.pod} is not ready already.", "Wait until the system is whole.", ExitCode.UNSAFE_TARGET
+        )
+    statuses = pod.get("status", {}).get("containerStatuses", [])
+    status: Json = next((one for one in statuses if one["name"] == place.container), {})
+    running = "running" in status.get("state", {})
+    started = str(status.get("containerID", "")) if running else ""
+    return ContainerState(pod["metadata"]["uid"], started, int(status.get("restartCount", 0)))
+
+
+def _run(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
+    answer = execute(cluster, place, command)
+    if answer.code:
+        raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")
+    return answer.stdout
+
+
+def execute(cluster: Cluster, place: Place, command: Sequence[str]) -> ExecResult:
+    """Runs a short command in the container."""
+    return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)

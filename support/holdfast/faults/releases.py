@@ -1,0 +1,124 @@
+"""A release: the description of a Deployment's pods is changed, and put back exactly as it was."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from hamcrest import equal_to
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Deadline
+from holdfast.faults.guards import refuse_paused
+from holdfast.faults.intents import ByPatch, Remedy
+from holdfast.faults.proof import seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.rbac import Permission
+
+Json = dict[str, Any]
+
+_KIND = "deployments"
+_VERSIONS = "replicasets"
+_TEMPLATE = "/spec/template"
+
+
+@dataclass(slots=True)
+class Released:
+    """Changes the pods' template by a strategic merge; it is put back when it ends, or after `seconds` by others."""
+
+    namespace: str
+    deployment: str
+    change: Json  # of the template
+    what: str  # in words, such as "version 2.0.0"
+    seconds: float
+    kind: str = field(default="released", init=False)
+    _uid: str = field(default="", init=False)
+    _original: Json = field(default_factory=dict, init=False)
+    _history: Sequence[str] = field(default=(), init=False)  # the ReplicaSets of before
+
+    @property
+    def target(self) -> str:
+        """What is released where."""
+        return f"{self.namespace}/{self.deployment} ({self.what})"
+
+    def rights(self) -> Sequence[Permission]:
+        """Changing Deployments and their history."""
+        return [Permission("patch", _KIND, self.namespace), Permission("delete", _VERSIONS, self.namespace)]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """Nobody has paused it and no other release is under way; the template is kept to be put back."""
+        body = cluster.get(_KIND, self.deployment, self.namespace)
+        refuse_paused(body, self.namespace)
+        if not rolled_out(body):
+            raise Refusal(
+                f"A release of {self.deployment} is under way already.",
+                f"Wait for it: kubectl -n {self.namespace} rollout status deployment/{self.deployment}",
+                ExitCode.UNSAFE_TARGET,
+            )
+        self._uid, self._original = body["metadata"]["uid"], body["spec"]["template"]
+        self._history = [one["metadata"]["name"] for one in self._versions(cluster)]
+        return f"revision {body['metadata'].get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """The template as it was."""
+        return [ByPatch(self.namespace, _KIND, self.deployment, self._uid, self._back())]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Releases. Only the server's answer tells a change that is none from one that is put back at once."""
+        body = {"spec": {"template": self.change}}
+        answer = cluster.patch(_KIND, self.deployment, body, self.namespace, how="strategic")
+        if answer["spec"]["template"] == self._original:
+            raise Refusal(
+                f"Not judged: {self.deployment} is described as before, although {self.what} was released.",
+                "Let it run its usual version, and let no webhook take changes back.",
+                ExitCode.UNSAFE_TARGET,
+            )
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """The template is another one and the cluster has begun to roll it out."""
+        seen(self._taken_over(cluster, same=False), equal_to(True), within, f"{self.target} must be rolled out")
+        return f"{self.what} is being rolled out in {self.deployment}"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Puts the template back; harmless when it is as it was."""
+        if cluster.get(_KIND, self.deployment, self.namespace)["spec"]["template"] != self._original:
+            cluster.patch(_KIND, self.deployment, self._back(), self.namespace, how="json")
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """The template is as it was and the cluster has begun to roll it out.
+
+        A version that serves nobody then leaves the history, or it would be where `kubectl rollout undo` leads.
+        Any sooner the cluster would make it anew.
+        """
+        seen(self._taken_over(cluster, same=True), equal_to(True), within, f"{self.target} must be taken back")
+        for one in self._versions(cluster):
+            if one["metadata"]["name"] not in self._history and not one.get("status", {}).get("readyReplicas"):
+                cluster.delete(_VERSIONS, one["metadata"]["name"], self.namespace)
+        return f"{self.deployment} is described as before"
+
+    def _versions(self, cluster: Cluster) -> list[Json]:
+        return [
+            one
+            for one in cluster.list(_VERSIONS, self.namespace)
+            if any(owner.get("uid") == self._uid for owner in one["metadata"].get("ownerReferences", []))
+        ]
+
+    def _back(self) -> list[Json]:
+        return [{"op": "replace", "path": _TEMPLATE, "value": self._original}]
+
+    def _taken_over(self, cluster: Cluster, *, same: bool) -> Any:
+        def look(_: Deadline) -> bool:
+            body = cluster.get(_KIND, self.deployment, self.namespace)
+            observed = int(body.get("status", {}).get("observedGeneration", 0))
+            is_same = bool(body["spec"]["template"] == self._original)
+            return is_same is same and observed >= int(body["metadata"]["generation"])
+
+        return look
+
+
+def rolled_out(body: Json) -> bool:
+    """Whether a Deployment runs completely as it is described now."""
+    wanted, status = int(body["spec"].get("replicas", 1)), body.get("status", {})
+    counts = [int(status.get(name, 0)) for name in ("replicas", "updatedReplicas", "availableReplicas")]
+    return int(status.get("observedGeneration", 0)) >= int(body["metadata"]["generation"]) and counts == [wanted] * 3

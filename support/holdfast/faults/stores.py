@@ -1,0 +1,189 @@
+"""What happens to a store through its own door: a lock is held, a cache is emptied, or lets its clients wait."""
+
+from __future__ import annotations
+
+import contextlib
+import secrets
+import threading
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to
+
+from holdfast.base.waiting import Deadline
+from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.faults.base import LeavesNothing
+from holdfast.faults.intents import ByItself, Remedy
+from holdfast.faults.processes import Place, container_state
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.rbac import Permission
+from holdfast.observer.run import ObserverError
+
+Tell = Callable[[str, Sequence[str]], None]  # pod, command; raises ObserverError when the server does not answer
+_GETTING_S = 10.0  # seconds in which a lock is to be had, beside those for which it is held
+_HOLDERS = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND strpos(query, %s) > 0"
+
+
+@dataclass(slots=True)
+class LockHeld:
+    """One statement takes a lock and sleeps: the database itself ends it, whatever becomes of the run."""
+
+    namespace: str
+    target: str  # what is locked, in words
+    sql: SqlClient = field(repr=False)
+    host: str
+    locking: str  # in PL/pgSQL, such as LOCK TABLE orders
+    seconds: float
+    kind: str = field(default="lock-held", init=False)
+    _mark: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(6)}", init=False)  # tells it from others
+
+    def rights(self) -> Sequence[Permission]:
+        """None beyond those of every run: the database itself is told."""
+        return []
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The account is let in."""
+        del cluster
+        return f"{self._holders()} locks of the suite"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """The database keeps the time itself."""
+        return [ByItself(f"the lock ends after {self.seconds:g} s")]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Sends the statement, and does not wait for its end."""
+        del cluster
+        threading.Thread(target=self._hold, daemon=True).start()
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """The statement sleeps, so it has the lock."""
+        del cluster
+        seen(lambda _: self._holders(), equal_to(1), min(within, _GETTING_S), f"{self.target} must be locked")
+        return f"{self.target} is locked"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Ends the statement, if it still sleeps."""
+        del cluster
+        self.sql.ask(self.host, f"SELECT pg_cancel_backend(pid) {_HOLDERS}", [self._mark])
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """It sleeps no more."""
+        del cluster
+        seen(lambda _: self._holders(), equal_to(0), within, f"{self.target} must be free again")
+        return f"{self.target} is free again"
+
+    def _hold(self) -> None:
+        statement = f"DO $$ BEGIN {self.locking}; PERFORM pg_sleep({self.seconds:g}); END $$ -- {self._mark}"
+        with contextlib.suppress(QuestionFailed, ObserverError):  # whether it holds the lock is seen from outside
+            self.sql.ask(self.host, statement, within=self.seconds + _GETTING_S)
+
+    def _holders(self) -> int:
+        return int(self.sql.value(self.host, f"SELECT count(*) {_HOLDERS}", [self._mark]))
+
+
+@dataclass(slots=True)
+class CacheEmptied(LeavesNothing):
+    """A Redis forgets everything at once, as if it had come back without its data."""
+
+    namespace: str
+    pod: str
+    tell: Callable[..., Sequence[object]]  # commands -> their answers
+    kind: str = field(default="cache-emptied", init=False)
+    seconds: float = field(default=0.0, init=False)
+    why: str = field(default="whoever has filled the cache fills it again", init=False)
+    _mark: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a key that nobody else has
+
+    @property
+    def target(self) -> str:
+        """Which server."""
+        return f"everything in {self.namespace}/{self.pod}"
+
+    def rights(self) -> Sequence[Permission]:
+        """None beyond those of every run: the server itself is told."""
+        return []
+
+    def precheck(self, cluster: Cluster) -> str:
+        """It answers."""
+        del cluster
+        return f"{self.tell(['DBSIZE'])[0]} keys in its first database"
+
+    def inject(self, cluster: Cluster) -> None:
+        """Gives it something to forget first."""
+        del cluster
+        self.tell(["SET", self._mark, "1", "EX", "60"], ["FLUSHALL"])  # seconds: it goes also where nothing else does
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """That is gone; everything else may be back already."""
+        del cluster, within
+        if self.tell(["EXISTS", self._mark])[0]:
+            raise FaultFailed(f"{self.pod} has not forgotten what it had")
+        return f"{self.pod} has forgotten what it had"
+
+
+@dataclass(slots=True)
+class ClientsHeld:
+    """Redis answers nobody for `seconds`, its watchers neither; then it goes on by itself."""
+
+    places: Sequence[Place]
+    seconds: float
+    tell: Tell
+    kind: str = field(default="clients-held", init=False)
+
+    @property
+    def target(self) -> str:
+        """Which servers."""
+        return f"every client of {', '.join(map(str, self.places))}"
+
+    @property
+    def namespace(self) -> str:
+        """The namespace of the pods."""
+        return self.places[0].namespace
+
+    def rights(self) -> Sequence[Permission]:
+        """None beyond those of every run: the servers themselves are told."""
+        return []
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The pods are ready."""
+        for place in self.places:
+            container_state(cluster, place, must_be_ready=True)
+        return "answering"
+
+    def remedies(self) -> Sequence[Remedy]:
+        """The servers keep the time themselves."""
+        return [ByItself(f"the servers go on after {self.seconds:g} s")]
+
+    def inject(self, cluster: Cluster) -> None:
+        """Tells them, one after the other."""
+        del cluster
+        for place in self.places:
+            self.tell(place.pod, ["CLIENT", "PAUSE", str(int(self.seconds * 1000)), "ALL"])  # milliseconds
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """None of them answers."""
+        del cluster, within
+        if answering := [str(place) for place in self.places if self._answers(place)]:
+            raise FaultFailed(f"{', '.join(answering)} still answers although everybody was to wait")
+        return f"{len(self.places)} servers let everybody wait"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Nothing to do: whoever lets everybody wait takes no order either."""
+        del cluster
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """They answer again."""
+        del cluster
+
+        def look(_: Deadline) -> list[str]:
+            return [str(place) for place in self.places if not self._answers(place)]
+
+        seen(look, equal_to([]), self.seconds + within, "Every server must answer again")
+        return "every server answers again"
+
+    def _answers(self, place: Place) -> bool:
+        try:
+            self.tell(place.pod, ["PING"])
+        except ObserverError:
+            return False
+        return True

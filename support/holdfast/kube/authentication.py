@@ -1,0 +1,232 @@
+"""Who the suite is for a cluster: tokens, files that are renewed, and programs that sign in, as kubectl uses them."""
+
+from __future__ import annotations
+
+import base64
+import json
+import math
+import os
+import re
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Deadline
+from holdfast.kube.kinds import Json
+from holdfast.kube.kubeconfig import Access
+
+_TOLD_AFTER_S = 5.0  # a program that takes longer is named, so that nobody wonders why nothing happens
+_WITHIN_S = 60.0  # longest wait for a program: a person may have to confirm in a browser
+_GLANCE_S = 1.0  # pause between two looks at what a slow program says: a question to the user is seen at once
+_AGAIN_S = 10.0  # pause after an answer that helps nobody: not one call of the program for every request
+_TOKEN = re.compile("[!-~]+")  # visible ASCII: anything else cannot stand in a header
+_SUCCESSORS = {  # of the ways to sign in that kubectl no longer has
+    "gcp": ("gke-gcloud-auth-plugin", "Install it, then run `gcloud container clusters get-credentials` again."),
+    "azure": ("kubelogin", "Install it, then run `kubelogin convert-kubeconfig`."),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Credential:
+    """What one request shows; empty for a context that shows a certificate of its kubeconfig, or nothing."""
+
+    authorization: str = ""  # the header of this name
+    certificate: str = ""  # PEM, with its key: from a program
+    key: str = ""
+    ends: float = math.inf  # seconds since 1970
+
+
+class SignIn:
+    """The credentials of one context, always the present ones. Thread-safe.
+
+    A program is asked again only when its answer has ended or was refused.
+    """
+
+    def __init__(self, access: Access, *, told_after: float = _TOLD_AFTER_S, within: float = _WITHIN_S) -> None:
+        self._access, self._told_after, self._within = access, told_after, within
+        self._lock = threading.Lock()
+        self._token = str(access.user.get("token") or "")  # the last good one
+        self._answer: Credential | Refusal | None = None  # of the program
+        self._not_before = 0.0  # on the monotonic clock: the next call of the program
+
+    @property
+    def remedy(self) -> str:
+        """What a user does whose credentials are refused."""
+        if "auth-provider" in self._access.user:  # its token is renewed by kubectl, which writes it down
+            return f"Let kubectl renew them: kubectl --context {self._access.context} version"
+        return "Sign in again or choose another context."
+
+    def credential(self, refused: Credential | None = None) -> Credential:
+        """What the next request shows; `refused` is what the server has just not accepted.
+
+        Raises Refusal with the cause when there is nothing to show.
+        """
+        user = self._access.user
+        if user.get("tokenFile") or user.get("token"):
+            return self._bearer(self._newest_token(user.get("tokenFile")))
+        if user.get("username"):
+            pair = f"{user['username']}:{user.get('password', '')}".encode()
+            return Credential(f"Basic {base64.b64encode(pair).decode()}")
+        if user.get("exec"):
+            return self._from_program(refused)
+        if user.get("auth-provider"):
+            return self._bearer(_token_of(user["auth-provider"], self._access.context))
+        return Credential()
+
+    def _bearer(self, token: str) -> Credential:
+        if _TOKEN.fullmatch(token):
+            return Credential(f"Bearer {token}")
+        sentence = f'The token of the context "{self._access.context}" is cut off or no token at all.'
+        raise Refusal(sentence, "Copy it again, on one line.", ExitCode.MISSING_RIGHT)
+
+    def _newest_token(self, file: str | None) -> str:
+        """Read for every request: who renews a file tells nobody, and to read it costs less than to ask its age."""
+        try:
+            self._token = (Path(file).read_text(encoding="utf-8") if file else "") or self._token
+        except (OSError, UnicodeDecodeError) as error:
+            if not self._token:
+                sentence = f'The token of the context "{self._access.context}" cannot be read ({error}).'
+                raise Refusal(sentence, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT) from error
+        return self._token.strip()
+
+    def _from_program(self, refused: Credential | None) -> Credential:
+        with self._lock:  # who comes meanwhile gets the same answer
+            before = self._answer
+            if isinstance(before, Credential) and before != refused and time.time() < before.ends:
+                return before
+            if time.monotonic() >= self._not_before:
+                self._answer = self._ask()
+                new = isinstance(self._answer, Credential) and self._answer != before
+                self._not_before = 0.0 if new else time.monotonic() + _AGAIN_S
+            if isinstance(self._answer, Credential):
+                return self._answer
+            assert self._answer is not None
+            raise self._answer
+
+    def _ask(self) -> Credential | Refusal:
+        try:
+            return ask(self._access, self._told_after, self._within)
+        except Refusal as refusal:
+            return refusal
+
+
+def ask(access: Access, told_after: float, within: float) -> Credential:
+    """Calls the program that signs in to a context, and tells on standard error when it lets us wait.
+
+    Raises Refusal with the program's own last words when it has no credentials for us.
+    """
+    program = access.user["exec"]
+    words = [str(program.get("command")), *map(str, program.get("args") or [])]
+    name, context = _called(words), f'the context "{access.context}"'
+    try:
+        done = _run(words, _environment(access), f"waiting for `{name}` to sign in to {context}", told_after, within)
+    except OSError as error:
+        why = "is not installed" if isinstance(error, FileNotFoundError) else f"cannot be started ({error.strerror})"
+        remedy = " ".join(str(program.get("installHint") or "Install it, or choose another context.").split())
+        sentence = f"The program {words[0]}, which signs in to {context}, {why}."
+        raise Refusal(sentence, remedy, ExitCode.MISSING_RIGHT) from error
+    except subprocess.TimeoutExpired as late:
+        sentence = f"`{name}` did not sign in to {context} within {within:g} s."
+        raise Refusal(sentence, "Run it by hand to see what it waits for.", ExitCode.MISSING_RIGHT) from late
+    if done.returncode:
+        lines = (done.stdout + b"\n" + done.stderr).decode(errors="replace").split("\n")
+        last = next((line.strip() for line in reversed(lines) if line.strip()), f"exit code {done.returncode}")
+        sentence = f"`{name}` could not sign in to {context}: {last.rstrip('.')}."
+        raise Refusal(sentence, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT)
+    try:
+        return _credential_in(json.loads(done.stdout)["status"])
+    except (ValueError, KeyError, TypeError, AttributeError) as error:
+        sentence = f"`{name}` answered with something else than credentials for {context}."
+        raise Refusal(sentence, "Run it by hand to see its answer.", ExitCode.MISSING_RIGHT) from error
+
+
+def _run(
+    words: Sequence[str], environment: dict[str, str], waiting: str, told_after: float, within: float
+) -> subprocess.CompletedProcess[bytes]:
+    """The program's end. What it says is shown while it lets us wait: it may ask the user for something."""
+    stdin = None if _at_terminal() else subprocess.DEVNULL
+    pipe, shown, told = subprocess.PIPE, 0, False
+    deadline, patience = Deadline(within), Deadline(told_after)
+    with subprocess.Popen(words, stdin=stdin, stdout=pipe, stderr=pipe, env=environment) as process:
+        while True:
+            try:
+                out, err = process.communicate(timeout=deadline.left(at_most=_GLANCE_S))
+                return subprocess.CompletedProcess(words, process.returncode, out, err)
+            except subprocess.TimeoutExpired as late:
+                said = late.stderr or b""
+                _show(said[shown:].decode(errors="replace"))
+                shown = len(said)
+                if deadline.over:
+                    process.kill()
+                    raise
+                if patience.over and not told:
+                    _show(f"{waiting}\n")
+                    told = True
+            except BaseException:  # Ctrl-C: leaving the block waits for the program's end
+                process.kill()
+                raise
+
+
+def _environment(access: Access) -> dict[str, str]:
+    program = access.user["exec"]
+    spec: Json = {"interactive": _at_terminal()}
+    if program.get("provideClusterInfo"):
+        cluster = {key: value for key, value in access.cluster.items() if key != "extensions"}
+        if authority := cluster.pop("certificate-authority", None):
+            cluster.setdefault("certificate-authority-data", base64.b64encode(Path(authority).read_bytes()).decode())
+        for extension in access.cluster.get("extensions") or []:
+            if extension["name"] == "client.authentication.k8s.io/exec":  # the part that is meant for the program
+                cluster["config"] = extension["extension"]
+        spec["cluster"] = cluster
+    told = {"apiVersion": program.get("apiVersion"), "kind": "ExecCredential", "spec": spec}
+    own = {str(one["name"]): str(one["value"]) for one in program.get("env") or []}
+    return {**os.environ, **own, "KUBERNETES_EXEC_INFO": json.dumps(told)}
+
+
+def _at_terminal() -> bool:
+    """Whether a program may ask the user: one in the background would be stopped by the terminal for it."""
+    try:
+        return os.tcgetpgrp(0) == os.getpgrp()
+    except OSError:  # standard input is no terminal
+        return False
+
+
+def _show(text: str) -> None:
+    if text and sys.__stderr__:  # not sys.stderr, which behave keeps for the report
+        sys.__stderr__.write(text)
+        sys.__stderr__.flush()
+
+
+def _called(words: Sequence[str]) -> str:
+    """A command without its options, which may hold secrets: "aws eks get-token"."""
+    values = [before.startswith("-") and "=" not in before for before, _ in pairwise(words)]
+    plain = [word for word, value in zip(words[1:], values, strict=True) if not (value or word.startswith("-"))]
+    return " ".join([Path(words[0]).name, *plain])
+
+
+def _credential_in(status: Any) -> Credential:
+    token = status.get("token")
+    certificate, key = status.get("clientCertificateData") or "", status.get("clientKeyData") or ""
+    if not (token and _TOKEN.fullmatch(token)) and not (certificate and key):
+        raise ValueError("neither a token nor a certificate with its key")
+    end = status.get("expirationTimestamp")
+    ends = datetime.fromisoformat(end).timestamp() if end else math.inf
+    return Credential(f"Bearer {token}" if token else "", certificate, key, ends)
+
+
+def _token_of(provider: Json, context: str) -> str:
+    """The token of OpenID Connect, which kubectl still has; Refusal for what it has given up."""
+    name = str(provider.get("name"))
+    if name == "oidc":
+        return str((provider.get("config") or {}).get("id-token") or "")
+    successor, remedy = _SUCCESSORS.get(name, ("a program (exec)", "Take the kubeconfig from your provider again."))
+    sentence = f'The context "{context}" signs in by "{name}", which Kubernetes has replaced by {successor}.'
+    raise Refusal(sentence, remedy, ExitCode.MISSING_RIGHT)

@@ -1,0 +1,71 @@
+"""From a kubeconfig to a connection whose server has answered, or to one clear sentence why not."""
+
+from __future__ import annotations
+
+import json
+import os
+import threading
+from collections.abc import Sequence
+from pathlib import Path
+
+from holdfast.kube.authentication import SignIn
+from holdfast.kube.causes import refusal_for
+from holdfast.kube.errors import ApiError, Forbidden
+from holdfast.kube.kinds import kind_of
+from holdfast.kube.kubeconfig import Access, read
+from holdfast.kube.transport import ApiTransport
+
+_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+
+def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, within: float) -> tuple[ApiTransport, str]:
+    """The connection and the name of its context, after the cluster has accepted its credentials.
+
+    Everything that can hang is bounded by `within` seconds, but for a program that signs in: that has its own limit.
+    Raises Refusal: no configuration, no such context, no way there, credentials not accepted.
+    """
+    access = _read(kubeconfig, context)
+    sign_in = SignIn(access)
+    transport = ApiTransport(access, sign_in)
+    outcome: list[Exception | None] = []
+    # A thread, because name resolution cannot be given a time limit.
+    attempt = threading.Thread(target=lambda: outcome.append(_try(transport, within)), daemon=True)
+    attempt.start()
+    attempt.join(within)
+    error = outcome[0] if outcome else TimeoutError(f"no answer after {within:g} s")
+    if error is None:
+        return transport, access.context
+    raise refusal_for(error, transport.server, access.context, sign_in.remedy) from error
+
+
+def _read(kubeconfig: Path | Sequence[Path], context: str | None) -> Access:
+    if not kubeconfig:  # the account of the pod in which this runs
+        return _in_cluster()
+    return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).access(context or "")
+
+
+def _in_cluster() -> Access:
+    """The account that Kubernetes gives to every pod."""
+    host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
+    server = f"https://{f'[{host}]' if ':' in host else host}:{port}"
+    cluster = {"server": server, "certificate-authority": f"{_ACCOUNT}/ca.crt"}
+    return Access("in-cluster", cluster, {"tokenFile": f"{_ACCOUNT}/token"})
+
+
+def _try(transport: ApiTransport, within: float) -> Exception | None:
+    """Asks something that everybody may ask who has signed in, and nobody else: /version would answer strangers."""
+    question = {
+        "apiVersion": "authorization.k8s.io/v1",
+        "kind": "SelfSubjectAccessReview",
+        "spec": {"nonResourceAttributes": {"path": "/version", "verb": "get"}},
+    }
+    path = kind_of("selfsubjectaccessreviews").path(None)
+    try:
+        json.loads(transport.send("POST", path, {}, question, "application/json", within))
+    except Forbidden as error:
+        return error if "system:anonymous" in error.message else None  # somebody, though one who may not even ask
+    except ValueError as error:
+        return ApiError(200, "no Kubernetes answer", str(error))
+    except Exception as error:  # handed to the waiting thread, which tells it to the user
+        return error
+    return None

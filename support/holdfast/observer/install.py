@@ -1,0 +1,206 @@
+"""Brings a workload of the suite's own into the cluster: its objects, its code as a ConfigMap, until it is ready."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import importlib.metadata
+import io
+import json
+import zipfile
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, Deadline, eventually
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import NotFound, Unreachable
+from holdfast.kube.workloads import is_ready
+from holdfast.profiles.observer import OWN_IMAGE, Source
+
+Json = dict[str, Any]
+
+NAMESPACE = "holdfast"
+# What the strictest namespaces demand of each pod, and of each of its containers (Pod Security Standard "restricted").
+RESTRICTED_POD: Json = {
+    "runAsNonRoot": True,
+    "runAsUser": 10001,  # the user of the suite's own images
+    "runAsGroup": 10001,
+    "seccompProfile": {"type": "RuntimeDefault"},
+}
+RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
+_DIGEST = "holdfast.dev/digest"
+_ASKED = "holdfast.dev/asked-again"
+REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
+_EARLY = "looking up service account"  # a new namespace has none yet: its controller tries again
+_PULL_S = 90.0  # seconds in which a machine tries several times to get an image: one failure may be chance
+_DIGEST_LENGTH = 16  # hexadecimal digits; enough to tell two versions of a few files apart
+
+
+class NotInstalled(Exception):
+    """A workload of the suite did not become ready; nothing is known of the system under test."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Sight:
+    """The pods of a workload at one moment."""
+
+    pods: int = 0
+    ready: int = 0
+    wanted: int = 1  # ready ones
+    without: Sequence[str] = field(default_factory=tuple)  # machines on which none is ready
+    no_image: str = ""  # what a machine says, when none gets the image
+
+    def __str__(self) -> str:
+        return f"{self.ready} of {self.wanted} ready" if self.pods else "no pod was made"
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """One workload of the suite: a manifest that holds it last, and the code that is mounted into it."""
+
+    kind: str  # lower-case plural: "daemonsets" or "deployments"
+    name: str
+    manifest: Path
+    code: Path  # a folder of Python files, or one file
+    config_map: str
+    packages: Sequence[str]  # that the code needs, by their names in the package index; they go with it
+
+    def ensure(self, cluster: Cluster, source: Source, within: float) -> Sequence[str]:
+        """Installs or updates it and waits until it is ready; nothing is changed when it is there as it should be.
+
+        Returns the machines that have to do without it. Raises NotInstalled when it runs nowhere.
+        """
+        objects = self._objects(source)
+        digest = _digest(objects)
+        if self._installed(cluster) != digest:
+            for body in _marked(objects, digest):
+                cluster.apply(body)
+        elif not self._look(cluster, digest).pods:
+            # After refusals its controller pauses ever longer before it tries again: a change wakes it.
+            asked = {"metadata": {"annotations": {_ASKED: cluster.now().isoformat()}}}
+            cluster.patch(self.kind, self.name, asked, NAMESPACE)
+
+        def observe(deadline: Deadline) -> _Sight:
+            sight = self._look(cluster, digest)
+            passed = within - deadline.left()
+            if sight.no_image and passed > _PULL_S:
+                sentence = (
+                    f"The suite's {self.name} does not run, because no machine gets its image ({sight.no_image})."
+                )
+                raise NotInstalled(f"{sentence} Name another one in the profile: observer.image.")
+            if not sight.pods and passed > REFUSED_S:
+                self._tell_refusal(cluster)
+            return sight
+
+        try:
+            reason = f"The suite's {self.name} must run"
+            return eventually(observe, _is_complete(), within, reason, retrying=(Unreachable,)).without
+        except Broken as error:
+            sight = self._look(cluster, digest)
+            if sight.ready and self.kind == "daemonsets":  # what needs one on a machine without it will say so
+                return sight.without
+            # Our own tool is not there: that is no broken promise.
+            raise NotInstalled(f"{error}\nLook at: kubectl -n {NAMESPACE} describe pods") from error
+
+    def _objects(self, source: Source) -> list[Json]:
+        *before, workload = yaml.safe_load_all(self.manifest.read_text(encoding="utf-8"))
+        spec = workload["spec"]["template"]["spec"]
+        for container in spec["containers"]:
+            container["image"] = source.image or OWN_IMAGE
+        spec |= source.opening()
+        files = sorted(self.code.glob("*.py")) if self.code.is_dir() else [self.code]
+        config_map = {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": self.config_map, "namespace": NAMESPACE},
+            "data": {file.name: file.read_text(encoding="utf-8") for file in files},
+            "binaryData": {"packages.zip": base64.b64encode(_packed(self.packages)).decode()},
+        }
+        return [*before, config_map, workload]
+
+    def _installed(self, cluster: Cluster) -> str:
+        try:
+            found = cluster.get(self.kind, self.name, NAMESPACE)
+        except NotFound:
+            return ""
+        return _digest_of(found)
+
+    def _look(self, cluster: Cluster, digest: str) -> _Sight:
+        found = cluster.get(self.kind, self.name, NAMESPACE)
+        status = found.get("status", {})
+        if status.get("observedGeneration") != found["metadata"]["generation"]:
+            return _Sight()
+        labels = ",".join(f"{name}={value}" for name, value in found["spec"]["selector"]["matchLabels"].items())
+        there = cluster.list("pods", NAMESPACE, labels)
+        pods = [pod for pod in there if _digest_of(pod) == digest]
+        ready = [pod for pod in pods if is_ready(pod)]
+        if self.kind != "daemonsets":
+            return _Sight(len(pods), len(ready), int(found["spec"].get("replicas", 1)), no_image=_no_image(pods))
+        machines = {node["metadata"]["name"]: is_ready(node) for node in cluster.list("nodes")}
+        at_work = {pod["spec"]["nodeName"] for pod in ready}
+        # The pod of a machine that is off, unreachable or removed is counted for minutes, and never ready.
+        lost = {*machines, *(pod["spec"].get("nodeName", "") for pod in there)} - {"", *filter(machines.get, machines)}
+        wanted = int(status.get("desiredNumberScheduled", 0)) - len(lost)
+        return _Sight(len(pods), len(at_work), wanted, sorted(machines.keys() - at_work), _no_image(pods))
+
+    def _tell_refusal(self, cluster: Cluster) -> None:
+        """Raises NotInstalled with the API server's own words when it lets no pod be made."""
+        if words := why_refused(cluster, cluster.get(self.kind, self.name, NAMESPACE)):
+            raise NotInstalled(f"The suite's {self.name} may not run in the namespace {NAMESPACE}: {words}")
+
+
+def why_refused(cluster: Cluster, owner: Json) -> str:
+    """The API server's own words when it lets a workload or Job of the suite make no pod; else empty."""
+    conditions = owner.get("status", {}).get("conditions", [])
+    told = [one for one in conditions if one["type"] == "ReplicaFailure" and one["status"] == "True"]
+    # A DaemonSet or a Job has no such condition, only events.
+    fields = f"involvedObject.uid={owner['metadata']['uid']},reason=FailedCreate"
+    told += sorted(cluster.list("events", NAMESPACE, fields=fields), key=lambda one: str(one.get("lastTimestamp")))
+    words = str(told[-1]["message"]).rpartition("Error creating: ")[2] if told else ""
+    return "" if _EARLY in words else words
+
+
+def _packed(packages: Sequence[str]) -> bytes:
+    """The Python files of installed packages as an archive from which Python imports; the same ones, the same bytes."""
+    whole = io.BytesIO()
+    with zipfile.ZipFile(whole, "w") as archive:
+        for file in sorted(file for name in packages for file in importlib.metadata.files(name) or ()):
+            if file.suffix == ".py" and "tests" not in file.parts:
+                archive.writestr(zipfile.ZipInfo(str(file)), file.read_binary(), zipfile.ZIP_DEFLATED)
+    return whole.getvalue()
+
+
+def _no_image(pods: Sequence[Json]) -> str:
+    """What a machine says that cannot get the image, when that is so for all pods."""
+    states = [one.get("state") or {} for pod in pods for one in pod["status"].get("containerStatuses") or []]
+    told = [state["waiting"] for state in states if "Image" in state.get("waiting", {}).get("reason", "")]
+    return str(told[0].get("message")) if told and len(told) == len(pods) else ""
+
+
+def _is_complete() -> ComplaintMatcher[_Sight]:
+    def complaints(sight: _Sight) -> list[str]:
+        return [] if sight.ready and sight.ready >= sight.wanted else [str(sight)]
+
+    return without_complaints("ready wherever it can run", complaints)
+
+
+def _digest_of(body: Json) -> str:
+    return str(body["metadata"].get("annotations", {}).get(_DIGEST, ""))
+
+
+def _digest(objects: Sequence[Json]) -> str:
+    whole = json.dumps(objects, sort_keys=True)
+    return hashlib.sha256(whole.encode()).hexdigest()[:_DIGEST_LENGTH]
+
+
+def _marked(objects: Sequence[Json], digest: str) -> Sequence[Json]:
+    """The objects with the digest on the workload and its pods, so that other code makes new pods."""
+    workload = objects[-1]
+    for metadata in (workload["metadata"], workload["spec"]["template"]["metadata"]):
+        metadata.setdefault("annotations", {})[_DIGEST] = digest
+    return objects

@@ -1,0 +1,164 @@
+"""Pods of the suite that try to get where they must not, in namespaces of the suite or of the system under test.
+
+All that is made for them belongs to one namespace of theirs, wherever it lies: Kubernetes removes it with that one.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from hamcrest import equal_to
+
+from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
+from holdfast.kube import Cluster, Json
+from holdfast.kube.errors import Forbidden
+from holdfast.kube.workloads import is_ready, not_started
+from holdfast.observer.install import NAMESPACE, RESTRICTED, RESTRICTED_POD
+from holdfast.profiles.observer import Source
+
+_READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
+LIFE_S = 600  # seconds after which a stranger ends by itself; no scenario needs one for half as long
+_MARK = "holdfast.dev/stranger"
+ECHO_PORT = 8088
+CleanUp = Callable[[str, Callable[[], None]], None]
+
+
+@dataclass(frozen=True, slots=True)
+class ProbePod:
+    """One pod of the suite."""
+
+    title: str  # who it is, for the reader
+    namespace: str
+    name: str
+
+
+@dataclass(slots=True)
+class ProbePods:
+    """Makes such pods; everything is removed again through `clean_up`."""
+
+    cluster: Cluster
+    run: str
+    clean_up: CleanUp
+    source: Source  # the observer's
+    _mark: str = field(default_factory=lambda: secrets.token_hex(3))  # bytes; tells scenarios of one run apart
+    _owner: Json = field(default_factory=dict)  # their namespace, once it is made
+
+    def namespace(self) -> str:
+        """Their own namespace, which is made when it is first asked for."""
+        name = f"holdfast-strangers-{self._mark}"
+        if not self._owner:
+            self.clean_up("remove the strangers' namespace", lambda: self.cluster.delete("namespaces", name))
+            labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run, _MARK: "home"}
+            kind = {"apiVersion": "v1", "kind": "Namespace"}
+            made = self.cluster.create("namespaces", {**kind, "metadata": {"name": name, "labels": labels}})
+            self._owner = {**kind, "name": name, "uid": made["metadata"]["uid"]}
+        return name
+
+    def _create(
+        self, kind: str, name: str, namespace: str, body: Json, labels: Mapping[str, str] | None = None
+    ) -> None:
+        self.namespace()
+        self.clean_up(f"remove {kind}/{name}", lambda: self.cluster.delete(kind, name, namespace, grace=0))
+        metadata = {"name": name, "labels": dict(labels or {}), "ownerReferences": [self._owner]}
+        self.cluster.create(kind, {**body, "metadata": metadata}, namespace)
+
+    def add(self, title: str, namespace: str, word: str, labels: Mapping[str, str] | None = None) -> ProbePod:
+        """One pod that is not ready yet; it answers on ECHO_PORT. Without `labels` it carries none."""
+        name = f"stranger-{word}-{self._mark}"
+        self._create("pods", name, namespace, _pod(self._source_in(namespace, name)), labels)
+        return ProbePod(title, namespace, name)
+
+    def add_free(self, title: str, namespace: str, word: str) -> ProbePod:
+        """As `add`, with a policy that permits it to send anywhere; its only label is the one that policy needs."""
+        return self._add_with_policy(title, namespace, word, {"policyTypes": ["Egress"], "egress": [{}]})
+
+    def add_fenced(self, title: str, namespace: str, word: str) -> ProbePod:
+        """As `add`, with a policy that lets nobody in."""
+        return self._add_with_policy(title, namespace, word, {"policyTypes": ["Ingress"]})
+
+    def _add_with_policy(self, title: str, namespace: str, word: str, rules: Json) -> ProbePod:
+        name = f"stranger-{word}-{self._mark}"
+        spec = {"podSelector": {"matchLabels": {_MARK: name}}, **rules}
+        policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "spec": spec}
+        self._create("networkpolicies", name, namespace, policy)
+        return self.add(title, namespace, word, {_MARK: name})
+
+    def wait(self, strangers: Sequence[ProbePod]) -> dict[str, str]:
+        """Waits until all are ready; their addresses by name. Raises Unknown when they do not come."""
+
+        def observe(_: Deadline) -> list[str]:
+            waiting = [body for body in map(self._body, strangers) if not is_ready(body)]
+            return [f"{body['metadata']['name']} {not_started(body.get('status', {}))}".strip() for body in waiting]
+
+        try:
+            eventually(observe, equal_to([]), _READY_S, "The suite's own pods must run")
+        except Broken as error:  # our own means are not there: that is no broken promise
+            raise Unknown(str(error)) from error
+        for one in filter(lambda one: self._needs_copy(one.namespace), strangers):
+            self.cluster.delete("secrets", one.name, one.namespace)  # at once: a run that is killed would leave it
+        return {one.name: str(self._body(one)["status"]["podIP"]) for one in strangers}
+
+    def _needs_copy(self, namespace: str) -> bool:
+        """Of the pull secret: a pod can use the Secrets of its own namespace only."""
+        return bool(self.source.pull_secret) and namespace != NAMESPACE
+
+    def _source_in(self, namespace: str, name: str) -> Source:
+        """Where the pod of this name comes from; a copy of the pull secret has the pod's name."""
+        if not self._needs_copy(namespace):
+            return self.source
+        key = self.cluster.get("secrets", self.source.pull_secret, NAMESPACE)
+        copy = {"apiVersion": "v1", "kind": "Secret", "type": key["type"], "data": key["data"]}
+        self._create("secrets", name, namespace, copy)
+        return self.source.model_copy(update={"pull_secret": name})
+
+    def _body(self, one: ProbePod) -> Json:
+        return self.cluster.get("pods", one.name, one.namespace)
+
+
+def remove_left(cluster: Cluster, older_than: float = LIFE_S) -> list[str]:
+    """Removes the strangers that killed runs have left, if they were made so many seconds ago; a sentence for each.
+
+    Nothing under an account that may not look for them: it cannot have made any.
+    """
+    try:
+        found = [one["metadata"] for one in cluster.list("namespaces", labels=f"{_MARK}=home")]
+    except Forbidden:
+        return []
+    now = cluster.now()
+    left = [
+        one
+        for one in found
+        if "deletionTimestamp" not in one
+        and (now - datetime.fromisoformat(one["creationTimestamp"])).total_seconds() >= older_than
+    ]
+    for one in left:
+        cluster.delete("namespaces", one["name"])
+    return [f"{one['name']} (run {one['labels']['holdfast.dev/run']}): removed with its pods" for one in left]
+
+
+def _pod(source: Source) -> Json:
+    container = {
+        "name": "stranger",
+        "image": source.image,
+        "imagePullPolicy": "IfNotPresent",
+        "command": ["python3", "-B", "-m", "http.server", "--directory", "/opt", str(ECHO_PORT)],
+        "readinessProbe": {"tcpSocket": {"port": ECHO_PORT}, "periodSeconds": 1, "timeoutSeconds": 2},
+        # Small, and counted: a namespace with a quota takes nothing else.
+        "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"cpu": "500m", "memory": "96Mi"}},
+        "securityContext": RESTRICTED,
+    }
+    spec = {
+        "automountServiceAccountToken": False,
+        "enableServiceLinks": False,
+        "restartPolicy": "Never",
+        "terminationGracePeriodSeconds": 0,
+        "activeDeadlineSeconds": LIFE_S,
+        "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},
+        "securityContext": RESTRICTED_POD,
+        "containers": [container],
+        **source.opening(),
+    }
+    return {"apiVersion": "v1", "kind": "Pod", "spec": spec}

@@ -1,0 +1,119 @@
+"""Commands that need only one of the two, a sound profile or a cluster: `profile check`, a dry run, and `halt`.
+
+What talks to a cluster is imported late: that takes longer than refusing a file.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from dataclasses import replace
+
+from holdfast.base.catalogue import promises
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.yaml_files import Unreadable
+from holdfast.profiles import load_profile, profile_names
+from holdfast.profiles.files import file_of
+from holdfast.profiles.salvage import contexts_in
+
+Say = Callable[[str], object]
+
+_PROFILE, _CONTEXT = "HOLDFAST_PROFILE", "HOLDFAST_CONTEXT"
+
+
+def check_files(say: Say) -> None:
+    """Reads the catalogue and the chosen profiles, and says so. Raises Refusal."""
+    promises()
+    names = profile_names()
+    for name in names:
+        load_profile(name)
+        say(f"The profile {name} has no mistakes in itself.")
+    os.environ[_PROFILE] = ",".join(names)  # children run in another folder
+
+
+def check(say: Say, *, offline: bool) -> int:
+    """Checks the chosen profiles, and compares them with their cluster unless `offline`."""
+    if not profile_names():
+        raise Refusal("The name of the profile is empty.", "Give its file or its name.", ExitCode.USAGE)
+    check_files(say)
+    if offline:
+        say("It was not compared with a cluster (--offline).")
+        return ExitCode.OK
+    from holdfast.clusters import choice
+
+    try:
+        where = choice.settle(say)
+        cluster = where.connect()
+    except Refusal:
+        say("It was not compared with a cluster; --offline checks only the file.")
+        raise
+    from holdfast.discovery.check import check as compare  # which takes a second to load
+
+    code = int(ExitCode.OK)
+    for name, profile in where.profiles.items():
+        checked = compare(cluster, where.platform, name, profile)
+        say("\n".join(checked.lines()))
+        code = code or checked.exit_code
+    return code
+
+
+def halt(say: Say, remark: Say) -> int:
+    """Ends all faults in the cluster of each chosen profile; a profile or a catalogue may have any mistake."""
+    from holdfast.clusters.existing import EXISTING
+
+    contexts = [context for name in profile_names() for context in _contexts_of(name, remark)]
+    os.environ.pop(_PROFILE, None)
+    if os.environ.get(_CONTEXT) or os.environ.get("HOLDFAST_PLATFORM", "") not in ("", EXISTING):
+        contexts = []  # these count before a profile, as for every command
+    code = int(ExitCode.OK)
+    *others, last = dict.fromkeys(filter(None, contexts)) or [""]
+    for context in others:
+        try:
+            _halt_in(context, say, remark)
+        except Refusal as refusal:  # the next cluster may still answer
+            remark(str(refusal))
+            code = refusal.exit_code
+    _halt_in(last, say, remark)
+    return code
+
+
+def _contexts_of(name: str, remark: Say) -> list[str]:
+    try:
+        return [load_profile(name).cluster.context]
+    except Refusal as refusal:
+        remark(f"{refusal.sentence.splitlines()[0].rstrip(':.')}. Faults are ended all the same.")
+    except Exception as error:  # also a broken feature file or settings module, which loading a profile reads
+        remark(f"The profile {name} could not be loaded ({type(error).__name__}). Faults are ended all the same.")
+    try:
+        found = contexts_in(file_of(name))
+    except (Refusal, Unreadable):
+        found = []
+    if not found and not os.environ.get(_CONTEXT):
+        remark(f"No context was found in {name}. If the cluster below is not the right one, name it with --context.")
+    return found
+
+
+def _halt_in(context: str, say: Say, remark: Say) -> None:
+    from holdfast.clusters import choice
+    from holdfast.faults import lease
+    from holdfast.faults.halt import halt as mend
+    from holdfast.kube.errors import ApiError, Forbidden
+    from holdfast.observer import probe_pods
+
+    if context:
+        os.environ[_CONTEXT] = context
+    where = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
+    remark(str(where).removesuffix("; the systems that are delivered there"))
+    cluster = where.connect()
+    there = f"context {cluster.context} at {cluster.server}"
+    try:
+        stopped = lease.stop_runs(cluster)  # first: they would break the next thing
+        for line in [*stopped, *(mend(cluster, where.platform) or [f"no fault is open in {there}"])]:
+            say(line)
+        for line in probe_pods.remove_left(cluster, older_than=0):
+            say(line)
+    except ApiError as error:
+        sentence = f"Faults may still be open in {there}: {str(error).rstrip('.')}."
+        if isinstance(error, Forbidden):
+            raise Refusal(sentence, "`holdfast rights` prints the roles.", ExitCode.MISSING_RIGHT) from error
+        raise Refusal(sentence, "Run `holdfast halt` again.", ExitCode.NO_PLATFORM) from error

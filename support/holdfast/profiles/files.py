@@ -1,0 +1,74 @@
+"""Where the file of a profile is, and what stands in it."""
+
+from __future__ import annotations
+
+import difflib
+import os
+import re
+from pathlib import Path
+from typing import Any
+
+from holdfast.base import yaml_files
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import examples_dir
+
+_CURLY = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb"  # quotes of word processors and chats
+_CURLY_QUOTED = re.compile(f"[{_CURLY}]([^{_CURLY}]*|.*[{_CURLY}])", re.DOTALL)
+_INVISIBLE = "\u00a0\u202f\u200b\u2060\ufeff"
+
+
+def known_profiles() -> list[str]:
+    """Names of the profiles that come with the suite; those of set-ups are used only when somebody names them."""
+    return list(_profiles_in(examples_dir()))
+
+
+def profile_names() -> list[str]:
+    """The profiles that HOLDFAST_PROFILE lists, for `load_profile`; a path means the same in every folder."""
+    named = [name.strip() for name in os.environ.get("HOLDFAST_PROFILE", "").split(",")]
+    whole = [str(Path(os.path.expanduser(name)).absolute()) if _is_path(name) else name for name in named if name]
+    return list(dict.fromkeys(whole))
+
+
+def file_of(name: str) -> Path:
+    """The file of a shipped profile, or that of this path. Raises Refusal UNKNOWN_SYSTEM when there is none."""
+    named = _named()
+    file = Path(name) if _is_path(name) else named.get(name)
+    if file is None or not os.path.exists(file):
+        close = difflib.get_close_matches(name, named, n=1)
+        hint = f'Did you mean "{close[0]}"? ' if close else ""
+        remedy = f"{hint}Known: {', '.join(named)}; or give the path of a profile file."
+        raise Refusal(f'There is no profile "{name}".', remedy, ExitCode.UNKNOWN_SYSTEM)
+    return file
+
+
+def read(file: Path) -> yaml_files.Document:
+    """What stands in the file of a profile. Raises Unreadable."""
+    return yaml_files.read(file, unquoted=_as_meant)
+
+
+def _named() -> dict[str, Path]:
+    return _profiles_in(examples_dir()) | _profiles_in(examples_dir() / "setups")
+
+
+def _profiles_in(home: Path) -> dict[str, Path]:
+    return {file.parent.name.replace("_", "-"): file for file in sorted(home.glob("*/profile.yaml"))}
+
+
+def _is_path(name: str) -> bool:
+    if "/" in name or name.lower().endswith((".yaml", ".yml")):
+        return True
+    return os.path.isfile(name) and name not in _named()
+
+
+def _as_meant(value: Any, text: str, place: yaml_files.Place) -> Any:
+    """A key with nothing after it, such as `patroni:`, names a section; only in a request's body it is JSON's null."""
+    if not text:
+        inside = place[4:] if place[2:4] == ("write", "body") else ()
+        if inside[1:] and inside[-1] == "id":
+            raise ValueError('has {id} without quotes, which YAML reads as a key: write "{id}", or `id: null`')
+        return value if inside else {}
+    if _CURLY_QUOTED.fullmatch(text):
+        raise ValueError('has curly quotes, which would be a part of the text: use straight ones (")')
+    if text != text.strip(_INVISIBLE) or re.search(f":[{_INVISIBLE}]", text):
+        raise ValueError("has a no-break or zero-width space: use an ordinary one")
+    return value

@@ -1,0 +1,61 @@
+"""What a profile leaves out and the cluster knows: the labels of the instances and the container that does the work."""
+
+from __future__ import annotations
+
+from typing import Any, TypeVar
+
+from holdfast.kube import Cluster, Json, NotFound
+from holdfast.profiles.model import Postgres, Profile, Redis, Workload
+
+Entry = TypeVar("Entry", bound=Workload)
+
+_DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
+# Selects nothing: an empty selector would mean every pod of the namespace.
+_NOBODY = "holdfast.dev/no-such-workload"
+
+
+def completed(profile: Profile, cluster: Cluster) -> Profile:
+    """The profile with selector and container of every entry; one whose workload is not there has no instances."""
+    place = profile.cluster.namespace
+    groups: dict[str, Any] = {
+        group: {name: _complete(entry, cluster, place) for name, entry in getattr(profile, group).items()}
+        for group in ("workloads", "postgres", "redis")
+    }
+    return profile.model_copy(update=groups)
+
+
+def _complete(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
+    changes: dict[str, Any] = {}
+    if isinstance(entry, Redis) and entry.sentinel:
+        changes["sentinel"] = _complete(entry.sentinel, cluster, namespace)
+    if isinstance(entry, Postgres) and entry.cnpg:
+        selector = f"cnpg.io/cluster={entry.name},cnpg.io/podRole=instance"
+        changes = {"selector": entry.selector or selector, "container": entry.container or "postgres"}
+    elif not (entry.selector and entry.container):
+        try:
+            spec = cluster.get(f"{entry.kind.lower()}s", entry.name, namespace)["spec"]
+        except NotFound:
+            spec = {}
+        changes["selector"] = entry.selector or _selector(spec)
+        changes["container"] = entry.container or _container(spec, entry.port)
+    return entry.model_copy(update=changes)
+
+
+def _selector(spec: Json) -> str:
+    """As `kubectl get pods -l` takes it."""
+    selector = spec.get("selector", {})
+    terms = [f"{key}={value}" for key, value in (selector.get("matchLabels") or {}).items()]
+    for one in selector.get("matchExpressions") or []:
+        values = ",".join(one.get("values", []))
+        forms = {"In": f"{one['key']} in ({values})", "NotIn": f"{one['key']} notin ({values})", "Exists": one["key"]}
+        terms.append(forms.get(one["operator"], f"!{one['key']}"))  # the fourth: DoesNotExist
+    return ",".join(terms) or _NOBODY
+
+
+def _container(spec: Json, port: int) -> str:
+    """The one that kubectl would take; where nobody names it the one with this port, since helpers may come first."""
+    template = spec.get("template", {})
+    named = template.get("metadata", {}).get("annotations", {}).get(_DEFAULT_CONTAINER)
+    containers = template.get("spec", {}).get("containers") or [{"name": ""}]
+    ports = {own["containerPort"]: one["name"] for one in reversed(containers) for own in one.get("ports") or []}
+    return str(named or ports.get(port) or containers[0]["name"])

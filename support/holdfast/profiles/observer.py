@@ -1,0 +1,26 @@
+"""The section `observer` of a profile: where the suite's own pods come from."""
+
+from __future__ import annotations
+
+from pydantic import PositiveInt
+
+from holdfast.profiles.section import Section
+from holdfast.profiles.values import NameOrEmpty
+
+OWN_IMAGE = "holdfast/observer:1"  # in the clusters that holdfast makes
+PUBLIC_IMAGE = "docker.io/library/python:3.11"  # in all others; the slim one has no libpq
+
+
+class Source(Section):
+    """The pods that the suite brings: they look and write from inside the cluster, and repair what was broken."""
+
+    image: str = ""
+    """an image with Python 3.11 or later and libpq; empty: `python:3.11`, or what `holdfast up` has brought"""
+    pull_secret: NameOrEmpty = ""
+    """the Secret in the namespace `holdfast` that opens the registry of the image; empty: it is open to everybody"""
+    load_per_pod: PositiveInt = 500
+    """requests a second that one pod makes at most; more load is split over several"""
+
+    def opening(self) -> dict[str, list[dict[str, str]]]:
+        """The part of a pod's description that names this Secret; empty without one."""
+        return {"imagePullSecrets": [{"name": self.pull_secret}]} if self.pull_secret else {}

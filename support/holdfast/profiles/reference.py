@@ -1,0 +1,84 @@
+"""Every key of a profile as tables, made from the model: the second half of the README beside this file.
+
+python -m holdfast.profiles.reference    writes it anew
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from types import NoneType
+from typing import Any, get_args, get_origin
+
+import yaml
+from pydantic import BaseModel
+from pydantic.fields import FieldInfo
+
+from holdfast.profiles.model import Profile, Section, Workload
+from holdfast.profiles.own import own_sections
+
+README = Path(__file__).parents[2] / "docs" / "profiles.md"
+MARK = "<!-- Everything below is made by `python -m holdfast.profiles.reference`. -->\n"
+
+
+def renewed(text: str) -> str:
+    """The README with its tables as the model has them now."""
+    return text.partition(MARK)[0] + MARK + "\n" + "\n".join(_tables())
+
+
+def _tables() -> Iterator[str]:
+    yield from _table("The profile itself", Profile)
+    for key, section in _sections().items():
+        yield from _table(f"`{key}`", section)
+    for system, own in own_sections().items():
+        yield from _table(f"`own` for {system}", own)
+
+
+def _sections() -> dict[str, type[BaseModel]]:
+    """Each section by the key under which it stands, in the order of the profile."""
+    found: dict[type[BaseModel], str] = {}
+    waiting: list[type[BaseModel]] = [Profile]
+    while waiting:
+        below = {_section_in(field.annotation): name for name, field in waiting.pop(0).model_fields.items()}
+        new = {section: name for section, name in below.items() if section and section not in found}
+        found |= new
+        waiting += new
+    return {name: section for section, name in found.items()}
+
+
+def _section_in(annotation: Any) -> type[BaseModel] | None:
+    """The section that a key holds, alone or by names; None for a value, also where a section may stand instead."""
+    if isinstance(annotation, type):
+        return annotation if issubclass(annotation, BaseModel) else None
+    forms = [one for one in get_args(annotation) if one is not NoneType]
+    if get_origin(annotation) is dict:
+        return _section_in(forms[-1])
+    return _section_in(forms[0]) if len(forms) == 1 else None
+
+
+def _table(title: str, section: type[BaseModel]) -> Iterator[str]:
+    shared = Workload.model_fields if issubclass(section, Workload) and section is not Workload else {}
+    more = " It may have every key of `workloads`, too." if shared else ""
+    yield f"### {title}\n\n{_plain(section.__doc__)}{more}\n"
+    yield "| key | what stands there | when left out |\n|---|---|---|"
+    for name, field in section.model_fields.items():
+        if name not in shared or field.description != shared[name].description:
+            yield f"| `{field.title or name}` | {_plain(field.description)} | {_when_left_out(field)} |"
+    yield ""
+
+
+def _when_left_out(field: FieldInfo) -> str:
+    if field.is_required():
+        return "needed"
+    if not field.default or isinstance(field.default, Section):
+        return ""
+    return f"`{yaml.safe_dump(field.default).splitlines()[0]}`"
+
+
+def _plain(text: str | None) -> str:
+    """A docstring on one line, in which Markdown finds nothing to interpret."""
+    return " ".join((text or "").split()).replace("<", "\\<").replace("|", "\\|")
+
+
+if __name__ == "__main__":
+    README.write_text(renewed(README.read_text(encoding="utf-8")), encoding="utf-8")

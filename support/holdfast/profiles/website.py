@@ -1,0 +1,110 @@
+"""The section `web` of a profile: a website as its customers reach it, and what they have confirmed there."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+from urllib.parse import urlsplit
+
+from pydantic import Field, field_validator, model_validator
+
+from holdfast.profiles.section import Section
+from holdfast.profiles.values import NameOrEmpty
+
+
+class Write(Section):
+    """How a customer has something confirmed, and how it is found again. `{id}` stands for a new name each time."""
+
+    method: str = Field(default="POST", pattern=r"^[A-Z]+$")
+    """how it is sent"""
+    path: str = Field(pattern=r"^/")
+    """where it is sent, such as /notes"""
+    body: dict[str, Any] = {}
+    """what is sent, as JSON, such as {text: "{id}"}"""
+    id: str = ""
+    """where the answer names what was confirmed, such as order.id; empty: it is called as it was sent, {id}"""
+    read: str = Field(pattern=r"^/")
+    """the page that shows it again, such as /notes/{id}, or a list of everything, such as /notes"""
+    remove: str = Field(default="", pattern=r"^(/.*)?$")
+    """the page at which DELETE removes it when the test is over, such as /notes/{id}; empty: it stays"""
+
+    @model_validator(mode="after")
+    def _can_be_known_again(self) -> Write:
+        if not self.id and "{id}" not in f"{self.path} {self.body}":
+            raise ValueError("nothing that is written could be known again: put {id} into path or body, or say id")
+        if self.id and "{id}" not in self.read:
+            raise ValueError("read must have {id} in it where the website gives the names")
+        return self
+
+
+class Web(Section):
+    """A website as its customers reach it."""
+
+    url: str = Field(pattern=r"^https?://[^/]+$")
+    """its public address without a path, such as http://shop.example.org; a name without a dot is a Service"""
+    address: str = ""
+    """where that name leads, such as a load balancer; empty: to a machine of the cluster with a ready entrance"""
+    entrance: NameOrEmpty = "projectcontour"
+    """the namespace of the ingress controller, if it listens on the ports of the machines"""
+    page: str = Field(default="/", pattern=r"^/")
+    """the page that customers look at, such as /start"""
+    contains: str = ""
+    """words that this page has when it is the right one"""
+    authority: str = ""
+    """a private certificate authority that its customers trust: <Secret or ConfigMap>/<key>, such as site-tls/ca.crt"""
+    write: Write | None = None
+    """how customers have something confirmed; without it nothing of that is promised"""
+    workloads: list[str] = []
+    """the names of the workloads that serve it, from the entrance inwards"""
+
+    @field_validator("url", mode="before")
+    @classmethod
+    def _as_a_browser_shows_it(cls, url: object) -> object:
+        return url.removesuffix("/") if isinstance(url, str) else url
+
+    @field_validator("url")
+    @classmethod
+    def _has_a_host(cls, url: str) -> str:
+        parts = urlsplit(url)  # raises ValueError for brackets that do not match, and so does a port that is no number
+        if parts.port == 0 or not parts.hostname:
+            raise ValueError("write a host and, if need be, a port, such as https://shop.example.org:8443")
+        return url
+
+    @field_validator("authority")
+    @classmethod
+    def _is_a_place(cls, place: str) -> str:
+        if place and not re.fullmatch(r"[a-z0-9][a-z0-9.-]*/[\w.-]+", place, re.ASCII):
+            raise ValueError("write <Secret or ConfigMap>/<key>, such as site-tls/ca.crt, not a file or a certificate")
+        return place
+
+    @model_validator(mode="after")
+    def _authority_is_used(self) -> Web:
+        if self.authority and not self.https_address:
+            raise ValueError("authority is named, but url does not begin with https://")
+        return self
+
+    @property
+    def https_address(self) -> bool:
+        """Whether customers come by HTTPS."""
+        return self.scheme == "https"
+
+    @property
+    def hostname(self) -> str:
+        """The name without its port, as certificates and Ingresses have it."""
+        return urlsplit(self.url).hostname or ""
+
+    @property
+    def scheme(self) -> str:
+        """http or https."""
+        return self.url.partition("://")[0]
+
+    @property
+    def host(self) -> str:
+        """The name by which customers ask for it."""
+        return self.url.partition("://")[2]
+
+    @property
+    def service(self) -> str:
+        """The Service that customers ask, as a name without a dot is one; empty where they use the entrance."""
+        name = self.host.partition(":")[0]
+        return "" if "." in name else name

@@ -1,0 +1,134 @@
+"""Instances of one kind, as a profile describes them: what every program, database and cache has."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+
+from pydantic import Field, field_validator, model_validator
+
+from holdfast.profiles import values
+from holdfast.profiles.section import Section
+from holdfast.profiles.values import Name, NameOrEmpty, Quantity
+
+
+class Autoscaler(Section):
+    """What was agreed about growth."""
+
+    name: Name
+    """the HorizontalPodAutoscaler"""
+    min: int = Field(ge=1)
+    """the smallest number of instances"""
+    max: int = Field(ge=1)
+    """the largest number of instances"""
+    cpu_percent: int
+    """the agreed use of processors, in percent of what an instance asks for"""
+    memory_average: Quantity = ""
+    """the agreed use of memory by an instance, such as 280Mi; empty: it does not count"""
+    # On the machine of the reference 45 to 92 with the customers beside them are needed for one instance more, from day
+    # to day. A load peak begins with a sixth and is made larger by what it costs, so this need not be exact.
+    peak_per_s: int = Field(72, ge=1)
+    """requests a second at which one instance more is needed, roughly"""
+
+    @model_validator(mode="after")
+    def _has_room(self) -> Autoscaler:
+        if self.min > self.max:
+            raise ValueError(f"min {self.min} is more than max {self.max}")
+        return self
+
+
+class Volume(Section):
+    """The volume of each instance."""
+
+    claim: Name
+    """the name of the claim before that of the instance"""
+    size: Quantity
+    """the size that was agreed, such as 1Gi"""
+    path: str
+    """where it is mounted"""
+
+
+class AtLeast(Section):
+    """A number of instances that may be larger."""
+
+    at_least: int = Field(ge=1)
+    """the smallest number"""
+
+
+class Workload(Section):
+    """Instances of one kind. Selector and container are those of the workload itself unless they are named here."""
+
+    deployment: NameOrEmpty = ""
+    """the Deployment"""
+    statefulset: NameOrEmpty = ""
+    """the StatefulSet"""
+    daemonset: NameOrEmpty = ""
+    """the DaemonSet"""
+    replicas: int | AtLeast = 1
+    """how many instances there must be, or {at_least: 2}; an autoscaler decides it within its own bounds"""
+    autoscaler: Autoscaler | None = None
+    """what was agreed about growth"""
+    selector: str = ""
+    """the labels of the instances, as `kubectl get pods -l` takes them"""
+    container: NameOrEmpty = ""
+    """the container that does the work; empty: the first one"""
+    port: int = Field(0, ge=0, le=65535)
+    """the port on which an instance listens"""
+    service: str | list[str] = ""
+    """the Service or Services in front, each with its ports when they differ: `orders:80,8000`"""
+    health: str = ""
+    """the page that an instance answers with 200 when it serves"""
+    grpc: int = Field(0, ge=0, le=65535)
+    """the port on which an instance speaks gRPC; it is asked there, too, whether it serves (grpc.health.v1)"""
+    volume: Volume | None = None
+    """the volume of each instance"""
+    reaches: list[str] | None = None
+    """the names of all entries that it may reach; everything else must be closed to it"""
+
+    @field_validator("health")
+    @classmethod
+    def _as_kubernetes_takes_it(cls, page: str) -> str:
+        return page and f"/{page.removeprefix('/')}"
+
+    @field_validator("service")
+    @classmethod
+    def _ports_are_numbers(cls, named: str | list[str]) -> str | list[str]:
+        for one in [named] if isinstance(named, str) else named:
+            service, colon, ports = one.partition(":")
+            numbers = re.fullmatch(r"\d{1,5}(, ?\d{1,5})*", ports) and max(map(int, ports.split(","))) <= 65535
+            if colon and not numbers:
+                raise ValueError("ports are numbers up to 65535")
+            values.name(service)
+        return named
+
+    @model_validator(mode="after")
+    def _can_be_found(self) -> Workload:
+        if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, getattr(self, "cnpg", None)))) != 1:
+            raise ValueError("name one of deployment, statefulset, daemonset")
+        return self
+
+    @property
+    def name(self) -> str:
+        """The name of the workload in the cluster."""
+        return self.deployment or self.statefulset or self.daemonset
+
+    @property
+    def kind(self) -> str:
+        """The kind of the workload."""
+        return "Deployment" if self.deployment else "StatefulSet" if self.statefulset else "DaemonSet"
+
+    @property
+    def least(self) -> int:
+        """The smallest number of instances with which it is complete."""
+        if self.autoscaler:
+            return self.autoscaler.min
+        return self.replicas.at_least if isinstance(self.replicas, AtLeast) else self.replicas
+
+    @property
+    def services(self) -> Mapping[str, frozenset[int]]:
+        """The Services in front of it, each with the ports that it must publish."""
+        named = [self.service] if isinstance(self.service, str) else self.service
+        pairs = [text.partition(":") for text in named if text]
+        return {
+            name: frozenset(map(int, ports.split(","))) if ports else frozenset({self.port}) for name, _, ports in pairs
+        }

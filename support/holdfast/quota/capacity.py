@@ -1,0 +1,173 @@
+"""What the shop needs at its largest size with one replacement of every part in progress, line by line."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown
+from holdfast.kube import Json
+from holdfast.kube.workloads import is_finished, names_of_owners
+from holdfast.quota.quota import Amounts, ResourceQuota, amounts, read_quota
+from holdfast.scenario.installation import Installation
+
+_PERCENT = 100
+# The usual share of further instances while a part is replaced, when a manifest does not say.
+_USUAL_SURGE = "25%"
+_COMPUTED = ("pods", "count/pods", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory", "cpu", "memory")
+
+
+@dataclass(frozen=True, slots=True)
+class Demand:
+    """One part: how many instances at most, and what each takes."""
+
+    name: str
+    instances: int
+    each: Amounts
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    """One line of the budget beside the need."""
+
+    name: str
+    need: Decimal
+    hard: Decimal
+
+    @property
+    def left(self) -> Decimal:
+        """What is left, in percent of the budget; below zero when it does not fit."""
+        return (self.hard - self.need) * _PERCENT / self.hard if self.hard else Decimal(-_PERCENT)
+
+    def __str__(self) -> str:
+        return f"{self.name}: {self.need.normalize():f} of {self.hard.normalize():f} needed, {self.left:.1f} % left"
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceNeed:
+    """Every line."""
+
+    lines: Sequence[Line]
+
+    def __str__(self) -> str:
+        return "; ".join(map(str, self.lines))
+
+
+def add_up(system: Installation) -> ResourceNeed:
+    """The need of every workload from its live manifest. Raises Unknown when a part of the profile is missing."""
+    quota, scalers = read_quota(system), _largest(system)
+    demands = [
+        *(_deployment(body, scalers, quota) for body in system.cluster.list("deployments", system.namespace)),
+        *(_plain(body, quota) for body in system.cluster.list("statefulsets", system.namespace)),
+        *(_job(body, quota) for body in _one_run_each(system.cluster.list("jobs", system.namespace))),
+        *(_stranger(body, quota) for body in system.cluster.list("pods", system.namespace) if _is_stranger(body)),
+    ]
+    missing = {part.name for part in system.profile.entries.values()} - {demand.name for demand in demands}
+    if missing:
+        raise Unknown(f"the need of {', '.join(sorted(missing))} is not known: there is no such part")
+    return ResourceNeed(lines_of(demands, quota))
+
+
+def lines_of(demands: Sequence[Demand], quota: ResourceQuota) -> list[Line]:
+    """Every line of the budget; what is not computed from sizes is what is used now."""
+    need: Counter[str] = Counter()
+    for demand in demands:
+        need["pods"] += demand.instances
+        for name, figure in demand.each.items():
+            need[name] += figure * demand.instances  # type: ignore[assignment]  # a Counter counts Decimals as well
+    used = quota.used
+    return [
+        Line(name, Decimal(need[_plain_name(name)]) if name in _COMPUTED else used.get(name, Decimal(0)), hard)
+        for name, hard in quota.hard.items()
+    ]
+
+
+def _plain_name(line: str) -> str:
+    return {"count/pods": "pods", "cpu": "requests.cpu", "memory": "requests.memory"}.get(line, line)
+
+
+def _largest(system: Installation) -> Mapping[str, int]:
+    """The largest size of each workload that an autoscaler steers: what it may make of it, or what was agreed."""
+    found = system.cluster.list("horizontalpodautoscalers", system.namespace)
+    sizes = {body["spec"]["scaleTargetRef"]["name"]: int(body["spec"]["maxReplicas"]) for body in found}
+    agreed = system.profile.autoscaler
+    for body in found:
+        if body["metadata"]["name"] == agreed.name:
+            name = body["spec"]["scaleTargetRef"]["name"]
+            sizes[name] = max(sizes[name], agreed.max)
+    return sizes
+
+
+def _deployment(body: Json, scalers: Mapping[str, int], quota: ResourceQuota) -> Demand:
+    name, spec = body["metadata"]["name"], body["spec"]
+    size = scalers.get(name, int(spec.get("replicas", 1)))
+    return Demand(name, size + surge(spec.get("strategy", {}), size), each_of(spec["template"]["spec"], quota))
+
+
+def surge(strategy: Json, size: int) -> int:
+    """Further instances while a part of this size is replaced."""
+    if strategy.get("type") == "Recreate":
+        return 0
+    told = str(strategy.get("rollingUpdate", {}).get("maxSurge", _USUAL_SURGE))
+    return math.ceil(size * int(told.removesuffix("%")) / _PERCENT) if told.endswith("%") else int(told)
+
+
+def _plain(body: Json, quota: ResourceQuota) -> Demand:
+    spec = body["spec"]
+    return Demand(body["metadata"]["name"], int(spec.get("replicas", 1)), each_of(spec["template"]["spec"], quota))
+
+
+def _one_run_each(jobs: Sequence[Json]) -> Collection[Json]:
+    """Work that will be done again, but a CronJob's once only: its earlier runs are kept, and take nothing any more."""
+    return {min(names_of_owners(one, "CronJob"), default=one["metadata"]["name"]): one for one in jobs}.values()
+
+
+def _job(body: Json, quota: ResourceQuota) -> Demand:
+    spec = body["spec"]
+    return Demand(body["metadata"]["name"], int(spec.get("parallelism", 1)), each_of(spec["template"]["spec"], quota))
+
+
+def _is_stranger(body: Json) -> bool:
+    return not is_finished(body) and not body["metadata"].get("ownerReferences")
+
+
+def _stranger(body: Json, quota: ResourceQuota) -> Demand:
+    return Demand(body["metadata"]["name"], 1, each_of(body["spec"], quota))
+
+
+def each_of(spec: Json, quota: ResourceQuota) -> Amounts:
+    """What one instance takes: the sum of its containers or its largest first step, with the usual sizes filled in."""
+    found: dict[str, Decimal] = {}
+    usual = {"requests": quota.sizes("defaultRequest"), "limits": quota.sizes("default")}
+    for kind in ("requests", "limits"):
+        running = [_sizes(container, kind, usual) for container in spec.get("containers", [])]
+        first = [_sizes(container, kind, usual) for container in spec.get("initContainers", [])]
+        for measure in ("cpu", "memory"):
+            together = sum((sizes.get(measure, Decimal(0)) for sizes in running), Decimal(0))
+            found[f"{kind}.{measure}"] = max([together, *(sizes.get(measure, Decimal(0)) for sizes in first)])
+    return found
+
+
+def _sizes(container: Json, kind: str, usual: Mapping[str, Amounts]) -> Amounts:
+    given = container.get("resources", {})
+    own = amounts(given.get(kind))
+    # What asks for nothing but has a limit is given its limit.
+    implied = amounts(given.get("limits")) if kind == "requests" else {}
+    return {**usual[kind], **implied, **own}
+
+
+def leaves(percent: Decimal) -> ComplaintMatcher[ResourceNeed]:
+    """Matches when so much of every line of the budget is left."""
+
+    def complaints(need: ResourceNeed) -> list[str]:
+        if not need.lines:
+            return ["there is no budget at all"]
+        found = [str(line) for line in need.lines if line.left < percent]
+        pods = [line for line in need.lines if line.name in ("pods", "count/pods") and line.left < 0]
+        return [f"quota forbids further pods: {line}" for line in pods] + found
+
+    return without_complaints(f"at least {percent:g} % of every line left", complaints)

@@ -1,0 +1,79 @@
+"""What the system uses while it is tested, as the cluster's own figures tell it: looked at from beside the run."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from decimal import Decimal
+from pathlib import Path
+from statistics import fmean
+
+from holdfast.base.errors import Refusal
+from holdfast.kube import ApiError, Cluster
+from holdfast.profiles import Profile
+from holdfast.quota.usage import figure_of
+from holdfast.report.metrics import Use, Used
+
+_EVERY_S = 15.0  # seconds in which a cluster measures once: whoever looks more often sees the same again
+_LAST_S = 5.0  # seconds for a look under way when the run ends
+_WHOLE, _REST = "altogether", "everything else"
+
+Look = Mapping[str, tuple[float, float]]  # part -> processor cores and bytes of memory at one moment
+
+
+@contextmanager
+def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> Iterator[None]:
+    """Looks again and again while the block runs, and leaves what was seen in the folder of the run.
+
+    Never raises for a cluster that tells nothing: the reason is left in the place of the figures.
+    """
+    looks: list[Look] = []
+    missing = ["the cluster has told nothing of any instance"]
+    over = threading.Event()
+
+    def watch() -> None:
+        cluster = None
+        while not over.is_set():
+            try:
+                cluster = cluster or connect()
+                looks.extend(filter(None, [_look(cluster, profiles)]))
+            except (ApiError, Refusal) as error:
+                missing[0] = str(error).rstrip(".")  # a part of a sentence
+            over.wait(_EVERY_S)
+
+    watcher = threading.Thread(target=watch, daemon=True)
+    watcher.start()
+    try:
+        yield
+    finally:
+        over.set()
+        watcher.join(_LAST_S)
+        (Used(_added_up(looks), len(looks)) if looks else Used(missing=missing[0])).write(run_dir)
+
+
+def _look(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
+    """The use of each part, and of everything in the namespaces of these platforms."""
+    found: dict[str, list[tuple[Decimal, Decimal]]] = {}
+    for profile in profiles.values():
+        for body in cluster.list("podmetrics", profile.cluster.namespace):
+            figure = figure_of(body, cluster.now())
+            part = _part(figure.pod, profile)
+            for name in (f"{profile.title}: {part}" if len(profiles) > 1 else part, _WHOLE):
+                found.setdefault(name, []).extend(figure.containers.values())
+    columns = {name: zip(*used, strict=True) for name, used in found.items() if used}
+    return {name: (float(sum(cores)), float(sum(memory))) for name, (cores, memory) in columns.items()}
+
+
+def _part(pod: str, profile: Profile) -> str:
+    """What the profile calls the workload of an instance, whose name begins with that of the workload."""
+    own = {part.name: name for name, part in profile.entries.items() if pod.startswith(f"{part.name}-")}
+    return own[max(own, key=len)] if own else _REST
+
+
+def _added_up(looks: Sequence[Look]) -> list[Use]:
+    found = []
+    for part in sorted({name for look in looks for name in look}, key=lambda name: (name == _WHOLE, name)):
+        cores, memory = zip(*(look[part] for look in looks if part in look), strict=True)
+        found.append(Use(part, fmean(cores), max(cores), fmean(memory), max(memory)))
+    return found

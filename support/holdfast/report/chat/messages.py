@@ -1,0 +1,42 @@
+"""Messages in Slack's mrkdwn, which has neither tables nor a way to escape its own signs."""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Sequence
+
+from holdfast.report.first_page import headline, issues, length_of, promise_of
+from holdfast.report.outages import Failure
+from holdfast.report.summary import inert
+from holdfast.report.verdict import Verdict
+
+_SHOWN = 10  # issues, and failures: Slack cuts a long message off
+_LOOKALIKES = str.maketrans("*~`", "\u2217\u223c'")
+
+
+def outcome(verdict: Verdict, failures: Sequence[Failure]) -> str:
+    """The verdict, each issue with its cause, and how long every failure kept customers waiting."""
+    red = [
+        "\n".join([f"• {text(one.words)}", *(f"    {text(cause)}" for cause in one.causes)])
+        for one in (*issues(verdict, "failed"), *issues(verdict, "broken"))
+    ]
+    longest = sorted(failures, key=lambda one: -one.outage.least)
+    waits = [f"• {text(one.what)}: {length_of(one.outage)} ({promise_of(one.outage)})" for one in longest]
+    parts = [
+        [f"*{headline(verdict)}*", *(f"{text(line)}." for line in verdict.lines())],
+        _first_of(red),
+        ["*Customers waited*", *_first_of(waits)] if waits else [],
+    ]
+    return "\n\n".join("\n".join(part) for part in parts if part)
+
+
+def text(words: str) -> str:
+    """Words that are shown as they are: they format nothing, link nothing and call nobody."""
+    plain = re.sub(r"(?<![^\W_])_", "\uff3f", inert(words).translate(_LOOKALIKES))  # italics begin before a word
+    return html.escape(plain, quote=False)
+
+
+def _first_of(lines: Sequence[str]) -> list[str]:
+    more = [f"The report has {len(lines) - _SHOWN} more."] if len(lines) > _SHOWN else []
+    return [*lines[:_SHOWN], *more]

@@ -1,0 +1,52 @@
+"""Says when a run begins to break things.
+
+The process that breaks them may run in a pod, and does not know the chat's address, which is a secret. It leaves a note
+among the results, and `holdfast test` passes it on.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from holdfast.report.folders import results_dir
+from holdfast.report.redaction import redact
+
+_NOTE = ".faults"  # ends the name of such a note
+_EVERY_S = 0.2  # seconds between two looks
+
+
+def note(words: str) -> None:
+    """Leaves these words to be passed on, once however often they are left."""
+    file = results_dir() / f"{hashlib.sha256(words.encode()).hexdigest()}{_NOTE}"
+    unfinished = file.with_name(f".{file.stem}")
+    file.parent.mkdir(parents=True, exist_ok=True)
+    unfinished.write_text(redact(words), encoding="utf-8")
+    unfinished.replace(file)
+
+
+@contextmanager
+def passed_on(results: Path, tell: Callable[[str], object]) -> Iterator[None]:
+    """Tells each note that appears among these results while the block runs."""
+    seen, over = set(results.glob(f"*{_NOTE}")), threading.Event()
+
+    def look() -> None:
+        for file in sorted(set(results.glob(f"*{_NOTE}")) - seen):
+            seen.add(file)
+            tell(file.read_text(encoding="utf-8"))
+
+    def watch() -> None:
+        while not over.wait(_EVERY_S):
+            look()
+        look()
+
+    watcher = threading.Thread(target=watch, name="chat", daemon=True)
+    watcher.start()
+    try:
+        yield
+    finally:
+        over.set()
+        watcher.join()

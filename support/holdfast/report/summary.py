@@ -1,0 +1,75 @@
+"""The result of a run in a few lines of Markdown for a pull request, and the way to a chat."""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Iterable, Sequence
+
+import httpx
+
+from holdfast.report.first_page import Issue, headline, issues, length_of
+from holdfast.report.outages import Failure, Outage
+from holdfast.report.redaction import readable, redact
+from holdfast.report.verdict import Verdict
+
+_WITHIN_S = 10.0  # seconds for whoever is told: a run does not wait for a chat
+# Signs that mean something anywhere, an underscore that is not inside a word, and what begins a heading or a list.
+_MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#](?=#* )|(?<=^\d)[.)](?= )")
+
+
+def post(text: str, address: str) -> str:
+    """Sends a text as the incoming webhooks of chats take it; why it was not taken, empty when it was.
+
+    The address opens a chat to everybody who knows it: no message has it.
+    """
+    try:
+        answer = httpx.post(address, json={"text": text}, timeout=_WITHIN_S)
+    except (httpx.HTTPError, httpx.InvalidURL) as error:
+        return type(error).__name__
+    return "" if answer.is_success else f"it answered with {answer.status_code}"
+
+
+def summary(verdict: Verdict, failures: Sequence[Failure]) -> str:
+    """The verdict, each issue with its cause, what was skipped, and how long every failure kept customers waiting."""
+    lines = [f"**{headline(verdict)}**", "", *(f"{markdown(line)}." for line in verdict.lines())]
+    red = [*issues(verdict, "failed"), *issues(verdict, "broken")]
+    lines += ["", *(line for one in red for line in _issue(one))] if red else []
+    lines += ["", *skipped] if (skipped := _skipped(verdict)) else []
+    if failures:
+        rows = ((one.what, length_of(one.outage), _promised(one.outage)) for one in failures)
+        lines += ["", *_table(("Failure", "Customers waited", "Promised"), rows)]
+    return "\n".join(lines) + "\n"
+
+
+def inert(words: str) -> str:
+    """Words in one line, without secrets, that call nobody (@name) and point nowhere (#12, a link in Markdown)."""
+    line = readable(" ".join(redact(words).split()))
+    return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a space without width
+
+
+def _skipped(verdict: Verdict) -> list[str]:
+    """A line for each reason: a green run must not hide that a chosen scenario has dropped out."""
+    reasons: dict[str, dict[str, None]] = {}
+    for promise in verdict.judged:
+        for result in (one for one in promise.results if one.status == "skipped" and one.message):
+            reasons.setdefault(result.first_line, {})[promise.id] = None
+    return [f"- Skipped {', '.join(promises)}: {markdown(reason)}" for reason, promises in reasons.items()]
+
+
+def _promised(seen: Outage) -> str:
+    return "" if seen.promised is None else f"{seen.promised:g} s"
+
+
+def _issue(issue: Issue) -> list[str]:
+    return [f"- {markdown(issue.words)}", *(f"  - {markdown(cause)}" for cause in issue.causes)]
+
+
+def _table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> list[str]:
+    told = [heads, ["---"] * len(heads), *rows]
+    return [f"| {' | '.join(markdown(cell) for cell in row)} |" for row in told]
+
+
+def markdown(words: str) -> str:
+    """Words that GitHub's Markdown shows as they are."""
+    return html.escape(_MARKUP.sub(r"\\\g<0>", inert(words)), quote=False).replace("|", "&#124;")

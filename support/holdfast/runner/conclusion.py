@@ -1,0 +1,171 @@
+"""The verdict over this project's own catalogue and features, and the page of the catalogue made from it."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from holdfast.base.catalogue import document, promises
+from holdfast.base.feature_files import features_of
+from holdfast.clusters.sabotage import Sabotage
+from holdfast.clusters.sabotage import catalogue as sabotages_of
+from holdfast.clusters.systems import every
+from holdfast.report import first_page, folders, report
+from holdfast.report.catalogue_page import Breakage, Entry, render, write_page
+from holdfast.report.chat import messages
+from holdfast.report.metrics import read_answers, read_use
+from holdfast.report.outages import read_failures
+from holdfast.report.proofs import read_proofs
+from holdfast.report.summary import markdown, summary
+from holdfast.report.verdict import Judged, Verdict, judge, read_results
+from holdfast.runner.tags import promise_ids
+
+_SUMMARY = "summary.md"
+_EARLIER_RUNS = 30  # that are looked through for the last word on a promise: about a month of nightly ones
+
+
+def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
+    """Names of the scenarios, rows of outlines each for itself, that check each promise in a whole run."""
+    found: dict[str, list[str]] = {}
+    for _, feature in features_of(features):
+        for scenario in feature.walk_scenarios():
+            tags = {str(tag) for tag in scenario.effective_tags}
+            for promise in promise_ids(tags) if tags.isdisjoint(("wip", "nightly")) else ():
+                found.setdefault(promise, []).append(_plain(scenario))
+    return found
+
+
+def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> Verdict:
+    """What the run with these results says of every promise of the systems that it was run for.
+
+    `scenarios`: those of each promise, where they are known already; to read all features takes half a second.
+    """
+    written = {promise: len(names) for promise, names in (scenarios or scenarios_by_promise()).items()}
+    # What the project's own tests prove stands in the catalogue as such, and is no affair of a run.
+    homes = {one.id: one.system for one in promises().values() if one.id in written or not one.tests}
+    return judge(homes, written, read_results(results))
+
+
+def coverage_lines(verdict: Verdict) -> list[str]:
+    """How much of what the owners' documents name appears with a promise that was checked, and what does not."""
+    judged = {promises()[one.id].system for one in verdict.judged}
+    groups: dict[str, dict[str, bool]] = {}
+    for part in document():
+        if part.system in judged:
+            checked = any(promises()[one].tests or _checked(verdict.of(one)) for one in part.promises)
+            groups.setdefault(part.group, {})[part.name] = checked
+    lines = []
+    for group, parts in groups.items():
+        missing = ", ".join(name for name, checked in parts.items() if not checked)
+        counts = f"{sum(parts.values())} of {len(parts)}"
+        lines.append(f"{group} with a checked promise: {counts}{f'; not {missing}' if missing else ''}")
+    return lines
+
+
+def conclude(run_dir: Path) -> Verdict:
+    """Judges a finished run, tells its report, and writes the page of the catalogue and a summary beside it."""
+    verdict = verdict_of(run_dir / "results")
+    tell(run_dir, verdict)
+    page = catalogue_page(verdict, run_dir.name)
+    told = summary(verdict, read_failures(run_dir / "results"))
+    # The results of a plain `behave` have no folder of their own.
+    for folder in {run_dir, folders.reports_dir() / "latest"} - {folders.reports_dir()}:
+        write_page(folder / "catalogue.html", page)
+        write_page(folder / _SUMMARY, told)
+    return verdict
+
+
+def message_of(run_dir: Path) -> str:
+    """What a chat is told of a run; empty when it has no results."""
+    results = run_dir / "results"
+    return messages.outcome(verdict_of(results), read_failures(results)) if any(results.glob("*-result.json")) else ""
+
+
+def without_results(words: str) -> None:
+    """Puts these words in the place of the summary of an earlier run, which would be taken for that of this one."""
+    with contextlib.suppress(OSError):  # the console has said them
+        write_page(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(words)}\n")
+
+
+def build_report(run_dir: Path, verdict: Verdict) -> Path:
+    """Renders the report of a run with its first page."""
+    results = run_dir / "results"
+    page = first_page.render(verdict, promises(), read_failures(results), read_answers(results), read_use(run_dir))
+    name = ", ".join(filter(None, verdict.subjects)) or "nothing was checked"
+    return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=page)
+
+
+def tell(run_dir: Path, verdict: Verdict) -> str:
+    """Puts the verdict onto the report's environment page; what stands there now."""
+    told = {"Run": run_dir.name, "Promises": ". ".join(verdict.lines()), "Catalogue of promises": "catalogue.html"}
+    report.write_environment(run_dir / "results", told)
+    return (run_dir / "results" / "environment.properties").read_text(encoding="utf-8")
+
+
+def catalogue_page(verdict: Verdict | None, run_name: str) -> str:
+    """The page: every promise with its scenarios, its last result, its sabotages and their last proofs."""
+    last, breakages = _last_words(names := scenarios_by_promise()), _sabotages()
+    entries, judged_now = [], {one.id for one in verdict.judged} if verdict else set()
+    for promise in sorted(
+        promises().values(), key=lambda one: one.id not in judged_now
+    ):  # what this run is about first
+        now = verdict.of(promise.id) if verdict and promise.id in judged_now else None
+        fresh = now is not None and now.state != "not checked"
+        judged, run = (now, run_name) if fresh else last.get(promise.id, (now, ""))
+        own = [known for known in breakages if promise.id in known.must_fail]
+        entries.append(
+            Entry(
+                promise.id,
+                promise.title,
+                f"{promise.system}: {promise.capability}",
+                promise.limit,
+                promise.source,
+                names.get(promise.id, []),
+                judged,
+                run,
+                [Breakage(one.id, one.change) for one in own],
+                promise.tests,
+            )
+        )
+    head = [*verdict.lines(), *coverage_lines(verdict)] if verdict else []
+    return render(entries, read_proofs(), head, run_name, document())
+
+
+def text_of_catalogue() -> str:
+    """The catalogue for the console: one line a promise, with its last word."""
+    last = _last_words(names := scenarios_by_promise())
+    lines = []
+    for promise in promises().values():
+        judged, run = last.get(promise.id, (None, ""))
+        proved = "proved by the project's own tests" if promise.tests else "never checked"
+        word = f"{judged.state} ({folders.when_run(run)})" if judged else proved
+        count = len(names.get(promise.id, []))
+        lines.append(f"{promise.id:8} {word:50} {count:2} scenarios  {promise.title}")
+    return "\n".join(lines)
+
+
+def _last_words(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Judged, str]]:
+    """For each promise what the newest run said that judged it; runs of broken systems do not count."""
+    found: dict[str, tuple[Judged, str]] = {}
+    runs = sorted((folders.reports_dir() / "runs").glob("*/results"), reverse=True)
+    healthy = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
+    for results in healthy[:_EARLIER_RUNS]:
+        verdict = verdict_of(results, scenarios)
+        for promise in dict.fromkeys(one.id for one in verdict.judged):
+            if (judged := verdict.of(promise)).state != "not checked":
+                found.setdefault(promise, (judged, results.parent.name))
+    return found
+
+
+def _sabotages() -> list[Sabotage]:
+    return [one for system in every() for one in sabotages_of(system).values()]
+
+
+def _checked(judged: Judged) -> bool:
+    return judged.state in ("kept", "kept in part", "broken")
+
+
+def _plain(scenario: Any) -> str:
+    return str(scenario.name).split(" -- @", 1)[0].rstrip()

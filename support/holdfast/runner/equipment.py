@@ -1,0 +1,103 @@
+"""What a run brings into the cluster when it is first needed: the observer, and the means to break things safely."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import Limits
+from holdfast.clusters.base import ClusterProvider
+from holdfast.clusters.existing import EXISTING
+from holdfast.faults import history, janitor
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.lease import RunLease
+from holdfast.kube import ApiError, Cluster
+from holdfast.observer.observer import Observer
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, Source
+from holdfast.report.attach import attach_text
+from holdfast.scenario.suite import FaultSession
+
+IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster
+
+
+@dataclass(frozen=True, slots=True)
+class LeasedFaultSession:
+    """The fault runner of a run with the life sign that tells the janitor that the run is alive."""
+
+    cluster: Cluster
+    runner: FaultRunner
+    lease: RunLease
+
+    def demand_life(self) -> None:
+        """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
+        self.lease.demand()
+        try:
+            self.runner.demand_effect()
+        except Refusal:
+            self.lease.demand_now()  # it may have been `holdfast halt`
+            raise
+
+    def release(self) -> None:
+        """Gives the cluster free for other runs."""
+        with contextlib.suppress(ApiError):  # then a later run looks for left-overs and finds none
+            history.ended_well(self.cluster, self.lease.run)
+        self.lease.release()
+
+
+def source_of_pods(profiles: Iterable[Profile], platform: ClusterProvider) -> Source:
+    """Where the suite's own pods come from, which all profiles of a run share. Raises Refusal when they differ."""
+    named = {profile.observer for profile in profiles}
+    if len(named) > 1:
+        sentence = "The profiles say differently where the observer comes from, and there is only one of it."
+        raise Refusal(sentence, "Let `observer` be the same in all of them.", ExitCode.USAGE)
+    source, usual = named.pop(), PUBLIC_IMAGE if platform.name == EXISTING else OWN_IMAGE
+    return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or usual})
+
+
+def install_observer(cluster: Cluster, source: Source, limits: Limits, run: str) -> Observer:
+    """The observer, ready on every machine that is. Raises NotInstalled or ApiError when it is ready nowhere."""
+    observer = Observer(cluster, run=run)
+    without = observer.ensure(source, limits.observer_ready)
+    if without:
+        attach_text("Machines without an observer", "\n".join(without))
+    return observer
+
+
+def open_fault_session(
+    cluster: Cluster, profile: Profile, limits: Limits, run: str, *, machines: bool = False
+) -> FaultSession:
+    """The guards of the place first, then the janitor, then the life sign; only after that can anything be broken.
+
+    Raises Refusal, with nothing changed, when this is the wrong place or another run is at work in the cluster.
+    """
+    guards, lease = guards_of(cluster, profile, run), RunLease(cluster, run)
+    guards.check_place(profile.cluster.namespace)
+    lease.refuse_beside_another()
+    janitor.ensure(cluster, profile.observer, profile.cluster.namespace, limits.observer_ready, machines=machines)
+    lease.acquire()
+    with contextlib.suppress(ApiError):  # then its first fault notes it
+        history.remember(cluster, "nothing yet", None, run)
+    return LeasedFaultSession(
+        cluster, FaultRunner(cluster, guards, run, lease.demand, profile.observer.image or OWN_IMAGE), lease
+    )
+
+
+def guards_of(cluster: Cluster, profile: Profile, run: str) -> Guards:
+    """What must be true before a fault, as the profile says it."""
+    kube = profile.cluster
+    return Guards(
+        cluster,
+        run,
+        kube.context,
+        kube.fingerprint,
+        kube.fault_label,
+        system=kube.namespace,
+        parts=profile.entries,
+        destructive=not profile.lacks.destructive,
+        watched=True,
+    )

@@ -1,0 +1,300 @@
+"""What happens before and after: of the run, and of each scenario. `environment.py` only calls this."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import os
+import signal
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Any, NoReturn
+
+from holdfast.base.cleaning import raise_first
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.interrupts import put_off, raised
+from holdfast.base.limits import Limits
+from holdfast.base.settings import Settings, settings_from
+from holdfast.base.waiting import Unknown
+from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
+from holdfast.clusters import bring_up, choice, optional, systems
+from holdfast.clusters.base import ClusterProvider
+from holdfast.clusters.choice import Choice
+from holdfast.clusters.existing import EXISTING
+from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.profiles import Profile
+from holdfast.profiles.live import completed
+from holdfast.profiles.subject import about
+from holdfast.report.attach import attach_all, attach_text
+from holdfast.report.chat import warning
+from holdfast.report.diagnostics import collect
+from holdfast.report.folders import results_dir
+from holdfast.report.formatter import also_checked, contradiction, expect_red, explain
+from holdfast.report.outages import attach_observed
+from holdfast.report.report import write_environment
+from holdfast.runner import order, provision, rbac
+from holdfast.runner.agreed_limits import known_defects
+from holdfast.runner.equipment import install_observer, open_fault_session, source_of_pods
+from holdfast.runner.guard import NothingRunGuard
+from holdfast.runner.installations import installation_for
+from holdfast.runner.needs import Needs
+from holdfast.runner.subjects import Subject, for_every_subject, subject_of
+from holdfast.runner.tags import needs, promise_ids, waived
+from holdfast.scenario.drift import arrangement, surroundings
+from holdfast.scenario.fault_injection import Injector, fault_lasts, restarted_in_vain
+from holdfast.scenario.outages import outages_of
+from holdfast.scenario.suite import FaultSession, Lazy, Suite
+from holdfast.scenario.world import World
+
+_NUMBERS = itertools.count(1)  # of the scenarios of this process
+
+
+def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
+    """The features once for everybody who promises them; says which chosen ones nobody does.
+
+    Raises Refusal for profiles and limits that cannot be meant, and when a cluster has to be asked who lives
+    there and does not answer.
+    """
+    profiles = choice.settle_profiles(choice.settle(lambda line: sys.stdout.write(f"{line}\n")))
+    found = for_every_subject(features, profiles)
+    for feature in found:
+        _skip_if_undelivered(feature)
+    asked = [subject_of(feature).missing for feature in found if order.chosen_tags([feature], config)]
+    for reason in filter(None, dict.fromkeys(asked)):
+        sys.stdout.write(f"Skipped: {reason}.\n")
+    return found
+
+
+def _skip_if_undelivered(feature: Any) -> None:
+    """A set-up whose program could not be had was left out by `holdfast test`."""
+    subject = subject_of(feature)
+    for name in filter(None, map(bring_up.unavailable_part, systems.among([subject.profile]))):
+        feature.subject = replace(subject, missing=f"{subject.profile} {optional.why_absent(name)}")
+
+
+def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
+    """The suite of each platform under test of which a chosen scenario speaks, by the name of its profile.
+
+    Raises Refusal within five seconds when the run cannot go on at all.
+    """
+    signal.signal(signal.SIGTERM, raised)
+    settings = settings_from()
+    where = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
+    profiles = choice.settle_profiles(where)
+    limits = Limits().scaled(settings.patience)
+    cluster = where.connect(limits.connect)
+    source = source_of_pods(profiles.values(), where.platform)
+    observer = Lazy(lambda: install_observer(cluster, source, limits, settings.run))
+    suites, tags = {}, _tags_by_profile(features, profiles, config)
+    for name, chosen in tags.items():
+        profile = _usable(profiles[name], cluster, where.platform, chosen).model_copy(update={"observer": source})
+        faults = _faults(cluster, profile, limits, settings, where.platform)
+        suites[name] = Suite(settings, profile, cluster, where.platform, limits, observer, faults)
+    provision.catch_up([one for chosen in tags.values() for one in chosen], list(tags), cluster, where.platform)
+    config.reporters.append(NothingRunGuard(config))
+    write_environment(results_dir(), describe(suites, where))
+    titles = ", ".join(suite.profile.title for suite in suites.values())
+    sys.stdout.write(f"Run {settings.run}: {titles} in {cluster.context}. Limits: {'; '.join(limits.lines())}\n")
+    return suites
+
+
+def suite_of(suites: Mapping[str, Suite], subject: Subject) -> Suite:
+    """The suite of the platform of which a scenario speaks."""
+    return suites.get(subject.profile) or next(iter(suites.values()))
+
+
+def refuse(refusal: Refusal) -> NoReturn:
+    """Ends the program at once: one sentence and the refusal's exit code, no stack trace, no summary of nothing.
+
+    Not sys.exit: behave would catch it, go on to its summary and exit with 1.
+    """
+    sys.stdout.flush()
+    sys.stderr.write(f"{refusal}\n")
+    sys.stderr.flush()
+    os._exit(int(refusal.exit_code))
+
+
+def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
+    """Why a scenario about this entry of the profile is not run here; empty when it is.
+
+    Whatever --tags says, this decides.
+    """
+    reason, profile = waived(tags, datetime.now(UTC).date()), about(suite.profile, subject)
+    return reason or Needs(suite.cluster, suite.platform, profile, suite.run).lacking(needs(tags))
+
+
+def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
+    """A new world for a scenario, which speaks of this entry of the profile or of the whole platform."""
+    first = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
+    # Worker and number: two scenarios of one promise, also at the same time, never share a name.
+    name = f"{first}w{suite.settings.worker}n{next(_NUMBERS)}"
+    world = World(suite, name, subject, changes_before=len(suite.cluster.mutations))
+    world.installation = installation_for(world)
+    expect_red(known_defects(suite.profile, tags, datetime.now(UTC).date()))
+    world.contradiction = contradiction(lambda: _set_up(world))
+    return world
+
+
+def _set_up(world: World) -> str:
+    """How everything is set up that the scenario speaks of: read once, before anything of it is broken."""
+    known, suite = world.suite.set_up, world.suite
+    if world.subject not in known:
+        known[world.subject] = f"{suite.profile!r} {arrangement(world.installation)} {surroundings(world.installation)}"
+    return known[world.subject]
+
+
+def judge(suite: Suite, step: Any) -> None:
+    """Takes back what a step has found when the cluster takes the run for dead. Raises Refusal with the reason."""
+    try:
+        suite.demand_life()
+    except Refusal:
+        step.exception = step.error_message = None  # behave keeps the first error: it would count as a broken promise
+        raise
+
+
+def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> None:
+    """Evidence first, then clean-up; raises what could not be undone, or what was found broken on the way.
+
+    Ctrl-C does not interrupt it: `abort` is called afterwards, so that nothing more is run.
+    """
+    with put_off(abort):
+        try:
+            _finish(world, failed=failed)
+        except Refusal as refusal:
+            if refusal.exit_code == ExitCode.INTERRUPTED:
+                abort(refusal.sentence)
+            raise
+
+
+def _finish(world: World, *, failed: bool) -> None:
+    if failed:
+        _collect(world)
+    keep = world.suite.settings.keep
+    done = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
+    _tell_outages(world)
+    changes = world.suite.cluster.mutations[world.changes_before :]
+    if changes:
+        attach_text("What the suite changed in the cluster", "\n".join(changes))
+    if world.remarks:
+        attach_text("Remarks", "\n".join(world.remarks))
+    if done:
+        attach_text("Clean-up", "\n".join(map(str, done)))
+    red = failed or bool(world.contradiction) or any(entry.error for entry in done)
+    # A scenario that is red for a reason of its own says nothing of an invariant that was kept in it.
+    also_checked(promise for promise, kept in world.invariants.items() if not (kept and red))
+    world.suite.demand_life()
+    raise_first(done)
+    if world.contradiction and not failed:
+        raise Unknown(world.contradiction)
+
+
+def _tell_outages(world: World) -> None:
+    """For the report's first page. Where nothing was broken on purpose, only if customers were away all the same."""
+    traffic, injector = world.find_traffic(), world.things.find(Injector)
+    found = outages_of(traffic) if traffic else []
+    if (injector and injector.struck) or any(one.least for one in found):
+        attach_observed(found)
+
+
+def stop(suites: Mapping[str, Suite]) -> None:
+    """Gives the cluster free when the run has taken it."""
+    for suite in suites.values():
+        if suite.faults.made:
+            suite.faults.made.release()
+
+
+def describe(suites: Mapping[str, Suite], where: Choice) -> dict[str, str]:
+    """What the report's environment page says of this run."""
+    suite = next(iter(suites.values()))
+    cluster, settings = suite.cluster, dict(line.split(" ", 1) for line in suite.settings.lines())
+    known = {"profile": ", ".join(suites), "context": f"{cluster.context}, because {where.why}"}
+    known |= {"platform": suite.platform.name, "Kubernetes": cluster.version(), "server": cluster.server}
+    return {**known, **settings, "limits": "; ".join(suite.limits.lines())}
+
+
+def _tags_by_profile(
+    features: Sequence[Any], profiles: Mapping[str, Profile], config: Any
+) -> Mapping[str, list[set[str]]]:
+    """The tags of each chosen scenario, by the profile of which it speaks; at least one profile."""
+    usual = next(iter(profiles))
+    found: dict[str, list[set[str]]] = {}
+    for feature in features:
+        subject = subject_of(feature)
+        if not subject.missing and (tags := order.chosen_tags([feature], config)):
+            found.setdefault(subject.profile or usual, []).extend(tags)
+    return found or {usual: []}
+
+
+def _usable(profile: Profile, cluster: Cluster, platform: ClusterProvider, chosen: Sequence[set[str]]) -> Profile:
+    """The profile with what the cluster knows. Raises Refusal when scenarios with these tags cannot be run there."""
+    refuse_absent_system(cluster, profile, platform)
+    absent = rbac.without_means(profile, machines=platform.node_faults is not None)
+    rbac.demand(cluster, profile, rbac.uses_of(chosen, absent))
+    return completed(profile, cluster)
+
+
+def _faults(
+    cluster: Cluster, profile: Profile, limits: Limits, settings: Settings, platform: ClusterProvider
+) -> Lazy[FaultSession]:
+    def opened() -> FaultSession:
+        desk = open_fault_session(cluster, profile, limits, settings.run, machines=platform.node_faults is not None)
+        where = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
+        with contextlib.suppress(OSError):  # the desk must reach whoever releases it
+            warning.note(f"Faults begin: run {settings.run} breaks things on purpose {where}. holdfast halt stops it.")
+        return desk
+
+    return Lazy(opened)
+
+
+def refuse_absent_system(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
+    """Raises Refusal when the system of this profile is not there, or lives where nothing may be tested."""
+    namespace = profile.cluster.namespace
+    if namespace == "default" or namespace.startswith("kube-"):
+        sentence = f'The suite does not work in the namespace "{namespace}".'
+        raise Refusal(sentence, "Let the system live in one of its own.", ExitCode.UNSAFE_TARGET)
+    try:
+        cluster.get("namespaces", namespace)
+    except NotFound as error:
+        sentence = f'The cluster "{cluster.context}" runs no {profile.title} (namespace "{namespace}").'
+        foreign = (
+            "It has no such namespace: check `cluster.namespace` in the profile. "
+            "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
+        )
+        ours = None if platform.name == EXISTING else systems.living_in(namespace)
+        remedy = f"Run `uv run holdfast up {ours.option}`." if ours else foreign
+        raise Refusal(sentence, remedy, ExitCode.NO_PLATFORM) from error
+    except ApiError as error:
+        sentence = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'
+        raise Refusal(sentence, "Use an account that may.", ExitCode.MISSING_RIGHT) from error
+
+
+def _collect(world: World) -> None:
+    profile = world.suite.profile
+    _explain(world)
+    try:
+        selectors = [part.selector for part in profile.entries.values()]
+        attach_all(collect(world.suite.cluster, profile.cluster.namespace, selectors))
+    except Exception as error:  # evidence must never hide what went wrong before it
+        attach_text("Diagnostics could not be collected", f"{type(error).__name__}: {error}")
+
+
+def _explain(world: World) -> None:
+    """The cause that a person would otherwise search for, if a look at the platform finds one."""
+    try:
+        causes = [*faults_of_others(world.installation), *restarted_in_vain(world)]
+        found = known_causes(world.installation)
+        if fault_lasts(world):  # what was found may be the run's own doing
+            meanwhile = found
+        else:
+            causes += found
+            meanwhile = [] if causes else logged_errors(world.installation)
+    except Exception as error:  # a diagnosis must never hide what went wrong before it
+        attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
+        return
+    explain(causes, meanwhile)
+    attach_text(
+        "Diagnosis of the platform",
+        "\n".join([*causes, *meanwhile]) or "No cause was found in parts, addresses, growth, takeover, fences.",
+    )

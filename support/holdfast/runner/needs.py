@@ -1,0 +1,143 @@
+"""Does this platform have what a scenario needs? Decided in one place, each answer with its reason."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import cached_property
+from typing import Any
+
+from behave.model_type import Status
+
+from holdfast.base.errors import Skipped
+from holdfast.clusters import optional, systems
+from holdfast.clusters.base import ClusterProvider
+from holdfast.clusters.existing import EXISTING
+from holdfast.faults import volumes
+from holdfast.faults.processes import Place, unstoppable
+from holdfast.faults.scripts import DATABASE_MEMBER, SERVER_ALONE, Processes
+from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube.workloads import instances, is_ready, is_reserved, takes_pods
+from holdfast.profiles import Profile
+from holdfast.profiles.model import Postgres, Workload
+from holdfast.runner import netpol_preflight
+from holdfast.runner.tags import Tag
+
+
+def skip_if_told(scenario: Any, step: Any) -> None:
+    """A step that has raised Skipped is no error: its scenario is skipped from there on, with the reason."""
+    if isinstance(step.exception, Skipped):
+        reason, step.exception, step.error_message = str(step.exception), None, None
+        step.status = Status.skipped
+        scenario.skip(reason)
+
+
+class Needs:
+    """Asks the live cluster, the platform and the profile; each question at most once in a run."""
+
+    def __init__(self, cluster: Cluster, platform: ClusterProvider, profile: Profile, run: str = "run") -> None:
+        self._cluster, self._platform, self._profile, self._run = cluster, platform, profile, run
+
+    def lacking(self, needs: Iterable[Tag]) -> str:
+        """Why a scenario with these needs cannot run here; empty when it can."""
+        return "; ".join(reason for reason in map(self._lacking, needs) if reason)
+
+    def _lacking(self, need: Tag) -> str:
+        word = need.name.removeprefix("needs.")
+        special: dict[str, Callable[[], str]] = {
+            "nodes.2": lambda: self._machines(2),
+            "nodes.3": lambda: self._machines(3),
+            "node_power": self._node_faults,
+            "node_network": self._node_faults,
+            "metrics": self._metrics,
+            "ingress": self._ingress,
+            "network_policies": self._network_policies,
+            "sized_volumes": self._sized_volumes,
+            "freezing": self._freezing,
+            "growth": self._growth,
+            "load_generator": self._load_generator,
+        }
+        if word in special:
+            return special[word]()
+        return self._profile.lacking(word) or self._delivered_without(need)
+
+    def _delivered_without(self, need: Tag) -> str:
+        """The profile of an example system names its optional programs also where they were not added."""
+        name = next((name for name, one in optional.PROGRAMS.items() if one.tag == need.name), "")
+        if not name:
+            return ""
+        notes = self._cluster.get("namespaces", self._profile.cluster.namespace)["metadata"].get("annotations") or {}
+        return optional.why_absent(name) if name in notes.get(systems.WITHOUT, "").split(",") else ""
+
+    @staticmethod
+    def _load_generator() -> str:
+        return optional.why_absent(optional.VEGETA) if optional.unavailable(optional.VEGETA) else ""
+
+    def _machines(self, number: int) -> str:
+        fit = [body for body in self._nodes if takes_pods(body) and (not is_reserved(body) or self._is_used(body))]
+        return (
+            ""
+            if len(fit) >= number
+            else f"needs {number} machines, {len(fit)} are ready and neither cordoned nor tainted"
+        )
+
+    def _is_used(self, machine: Json) -> bool:
+        """A machine that is reserved may be reserved for this very system."""
+        home, parts = self._profile.cluster.namespace, self._profile.entries.values()
+        pods = (pod for part in parts for pod in instances(self._cluster, home, part))
+        return any(pod["spec"].get("nodeName") == machine["metadata"]["name"] for pod in pods)
+
+    @cached_property
+    def _nodes(self) -> list[Json]:
+        return self._cluster.list("nodes")
+
+    def _node_faults(self) -> str:
+        given = self._platform.node_faults
+        return "" if given else f"the platform {self._platform.name} cannot make machines fail"
+
+    def _metrics(self) -> str:
+        """One that is there and does not answer is no lack: that the shop can do with it is what is promised."""
+        try:
+            self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
+        except ApiError:
+            ours = self._platform.name != EXISTING
+            return optional.why_absent(optional.METRICS_SERVER) if ours else "there is no metrics API"
+        return ""
+
+    def _network_policies(self) -> str:
+        if told := self._profile.lacking("network_policies"):
+            return told
+        return netpol_preflight.lacking(self._cluster, self._run, self._profile.observer)
+
+    def _sized_volumes(self) -> str:
+        """Where nobody can be asked, nothing is lacking: the fault itself refuses a volume without a size."""
+        part = next((one for one in self._profile.postgres.values() if one.volume), None)
+        place = self._member_of(part)
+        return volumes.lacking(self._cluster, place, part.volume.path) if part and part.volume and place else ""
+
+    def _freezing(self) -> str:
+        """Of whatever serves the website last, else of the database: a cache can be told to let everybody wait."""
+        part = next(iter([*self._serving[-1:], *self._profile.postgres.values()]), None)
+        database = DATABASE_MEMBER if isinstance(part, Postgres) and part.patroni else SERVER_ALONE
+        which = database if isinstance(part, Postgres) else (Processes.APPLICATION,)
+        place = self._member_of(part)
+        return self._profile.lacking("exec") or (unstoppable(self._cluster, place, which) if place else "")
+
+    def _member_of(self, part: Workload | None) -> Place | None:
+        """A ready instance, None when there is none."""
+        home = self._profile.cluster.namespace
+        pods = instances(self._cluster, home, part) if part else []
+        ready = [body["metadata"]["name"] for body in pods if is_ready(body)]
+        return Place(home, ready[0], part.container, part.port) if part and ready else None
+
+    @property
+    def _serving(self) -> list[Workload]:
+        """What serves the websites, from the entrance inwards."""
+        return [self._profile.entry(name) for site in self._profile.web.values() for name in site.workloads]
+
+    def _growth(self) -> str:
+        scaled = any(part.autoscaler for part in self._serving)
+        return "" if scaled else "the profile names no autoscaler of what serves the website"
+
+    def _ingress(self) -> str:
+        found = self._cluster.list("ingresses", self._profile.cluster.namespace)
+        return "" if found or any(one.address for one in self._profile.web.values()) else "there is no public entrance"

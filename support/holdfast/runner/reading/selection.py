@@ -1,0 +1,134 @@
+"""What the command line chooses: files, each once and readable, and scenarios by name."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+from behave.configuration import Configuration
+from behave.exception import ConfigError, InvalidFileLocationError, InvalidFilenameError
+from behave.runner_util import collect_feature_locations
+from behave.tag_expression.parser import TagExpressionError
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import Unreadable, features_of, shared, text_of
+from holdfast.base.paths import project_dir
+from holdfast.report.labels import name_of
+from holdfast.runner.reading import mistakes
+from holdfast.runner.tags import refuse_unknown_tags, spelt_out
+
+
+def checked(arguments: Sequence[str]) -> list[str]:
+    """The arguments for behave, with names as patterns. Raises Refusal for a selection that behave cannot read."""
+    words = list(_names_as_patterns(arguments))
+    config = settings_of(words)
+    rows = _shown_as(config.name, (feature for _, feature in features_of())) if config.name else []
+    return [*words, *(f"--name={pattern}" for pattern in rows if pattern not in config.name)]
+
+
+def settings_of(arguments: Sequence[str]) -> Any:
+    """behave's settings with these arguments, as it will have them in the project's folder. Raises Refusal."""
+    try:
+        with contextlib.chdir(project_dir()):
+            return spelt_out(Configuration([*arguments]))
+    except TagExpressionError as error:
+        sentence = f"--tags cannot be read: {str(error).splitlines()[0]}."
+        raise Refusal(sentence, 'Write "@a and @b", "@a or not @b".', ExitCode.USAGE) from error
+    except re.error as error:
+        sentence = f'"{error.pattern!s}" is no regular expression: {error.msg}.'
+        raise Refusal(sentence, "Write a backslash before a bracket that stands for itself.", ExitCode.USAGE) from error
+    except ConfigError as error:
+        raise Refusal(f"behave cannot use its settings: {error}", "", ExitCode.USAGE) from error
+
+
+def refuse_mistakes(arguments: Sequence[str]) -> None:
+    """Raises Refusal for what behave would refuse first with these arguments, before a cluster is made for it."""
+    config = settings_of(arguments)
+    with contextlib.chdir(project_dir()):
+        refuse_unknown_tags(config.tags or [])
+        locations(config, lambda _: None)
+
+
+def choose_as_reported(config: Any, features: Iterable[Any]) -> None:
+    """Lets --name choose scenarios also by the names that results have, such as "Rows (2)" for a row of an outline."""
+    if config.name:
+        config.name_re = config.build_name_re([*config.name, *_shown_as(config.name, features)])
+
+
+def locations(config: Any, say: Callable[[str], object]) -> list[Any]:
+    """The places to run. A file with mistakes refuses the run, unless nothing in it can have been asked for.
+
+    Those of one file stand together: behave would else run it twice, and the later result would hide the earlier.
+    """
+    by_file: dict[Path, list[Any]] = {}
+    for location in _named(config.paths):
+        if not config.exclude(location):
+            same = by_file.setdefault(Path(location.filename).resolve(), [])
+            location.filename = same[0].filename if same else location.filename
+            same.append(location)
+    found, features = [], []
+    for places in by_file.values():
+        file = Path(places[0].filename).absolute()
+        try:
+            feature = shared(file, config.lang)
+        except Unreadable as why:
+            if may_be_meant(file, config):
+                remedy = "Mend it, or name the files or tags to run without it."
+                raise Refusal(str(why), remedy, ExitCode.USAGE) from why
+            say(f"{why} It is left out: none of the chosen tags is in it.\n")
+            continue
+        found += places
+        features += [feature] if feature and may_be_meant(file, config) else []
+    mistakes.refuse(mistakes.of_form(features))
+    return found
+
+
+def may_be_meant(file: Path, config: Any) -> bool:
+    """Certain is only that a selection without "not" finds nothing where none of its tags stands."""
+    if re.search(r"\bnot\b", str(config.tags)):
+        return True
+    try:
+        text = text_of(file, errors="replace")
+    except OSError:
+        return True
+    written = set(re.findall(r"@([^\s@]+)", text))
+    templates = any("<" in tag for tag in written)  # filled by the rows of an outline
+    return templates or any(map(config.tag_expression.check, (written, written - {"nightly"})))
+
+
+def _named(paths: Sequence[str]) -> list[Any]:
+    try:
+        return list(collect_feature_locations(paths))
+    except (FileNotFoundError, InvalidFilenameError, InvalidFileLocationError) as error:
+        remedy = f"Name a .feature file or a folder, as seen from {Path.cwd()}."
+        raise Refusal(f"There is no feature at {error}.", remedy, ExitCode.USAGE) from error
+
+
+def _names_as_patterns(arguments: Sequence[str]) -> Iterator[str]:
+    """behave takes a name for a regular expression; one that is none is meant as it is written."""
+    for before, word in zip(["", *arguments], arguments, strict=False):
+        joined = re.match(r"--name=|-n(?=.)", word)
+        option = joined[0] if joined and before not in ("--name", "-n") else ""
+        yield option + _pattern(word.removeprefix(option)) if option or before in ("--name", "-n") else word
+
+
+def _pattern(name: str) -> str:
+    try:
+        re.compile(name)
+    except re.error:
+        return re.escape(name)
+    return name
+
+
+def _shown_as(names: Sequence[str], features: Iterable[Any]) -> list[str]:
+    """A pattern for behave's own name of each scenario whose name in the results has one of these."""
+    shown = ((one.name, name_of(one)) for feature in features for one in feature.walk_scenarios())
+    return [
+        f"^{re.escape(own)}$"
+        for own, told in shown
+        if any(name in told or re.search(name, told) for name in names)
+        and not any(re.search(name, own) for name in names)
+    ]

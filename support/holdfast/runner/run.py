@@ -1,0 +1,233 @@
+"""`holdfast test`: the platform up, behave over the features, the report built, and where to find it."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Callable, Mapping, Sequence, Set
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from holdfast.base import interrupts, locks
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import features_of, unreadable
+from holdfast.base.paths import project_dir
+from holdfast.base.progress import Steps
+from holdfast.base.settings import settings_from
+from holdfast.clusters import bring_up, choice, systems
+from holdfast.clusters.existing import EXISTING
+from holdfast.kube import ApiError
+from holdfast.profiles import USUAL, Profile, load_profile
+from holdfast.quota.during_run import use_measured
+from holdfast.report import folders as places
+from holdfast.report import junit, report
+from holdfast.report.attempts import red_results
+from holdfast.report.catalogue_page import write_page
+from holdfast.report.chat import messages, warning
+from holdfast.report.dead_workers import report_run
+from holdfast.report.labels import system_of
+from holdfast.report.summary import post
+from holdfast.report.verdict import Verdict, last_told
+from holdfast.runner import conclusion, provision, rerun
+from holdfast.runner.order import SEED_VARIABLE, chosen_tags
+from holdfast.runner.reading import selection
+
+_PARALLEL = "holdfast.runner.parallel:ParallelRunner"
+
+
+def test(
+    arguments: Sequence[str],
+    nodes: int,
+    jobs: int | None,
+    seed: int | None,
+    *,
+    notify: str,
+    failed: bool,
+    in_cluster: bool,
+) -> int:
+    """Bring the platform up if needed, run behave with `arguments` in `jobs` processes, build the report.
+
+    `failed`: only what was red in the last run, whose report is continued. Returns behave's exit code. The web address
+    `notify`, if any, is told the outcome, also of a run that cannot begin. `in_cluster`: behave runs as a Job there.
+    """
+    steps = Steps()
+
+    def tell(words: str) -> None:
+        _notify(notify, messages.text(words), steps)
+
+    config = None
+    try:
+        words = selection.checked(arguments)
+        config = selection.settings_of(words)
+        selection.refuse_mistakes(words)
+        code, run_dir = _test(words, nodes, jobs, seed, steps, tell, failed=failed, in_cluster=in_cluster)
+    except Refusal as refusal:
+        tell(_without_results(f"The tests could not begin: {refusal}", config))
+        raise
+    if not any((run_dir / "results").glob("*-result.json")):  # a refused run has none
+        tell(_without_results(f"Nothing was checked: the tests ended with exit code {code}.", config))
+        return code
+    trouble = ""
+    try:
+        return _conclude(run_dir, code, config, steps)
+    except Refusal as refusal:
+        trouble = f"\n\n{messages.text(f'There is no report. {refusal}')}"
+        raise
+    finally:
+        if notify:
+            _notify(notify, conclusion.message_of(run_dir) + trouble, steps)
+
+
+test.__test__ = False  # type: ignore[attr-defined]  # pytest takes functions of this name for tests
+
+
+def _test(
+    arguments: Sequence[str],
+    nodes: int,
+    jobs: int | None,
+    seed: int | None,
+    steps: Steps,
+    tell: Callable[[str], object],
+    *,
+    failed: bool,
+    in_cluster: bool,
+) -> tuple[int, Path]:
+    """The exit code, and the folder of the run."""
+    settings = settings_from()
+    last, folders = rerun.last_run() if failed else (None, _folders(arguments))
+    where = choice.settle(steps.say)
+    platform = where.platform
+    with locks.cluster_for(f"the run {settings.run}", platform.name, steps.say):
+        if not failed:  # what was red had its programs
+            provision.add_programs(provision.chosen_scenarios(arguments, _profiles(where).values()), platform, steps)
+        meanwhile = tuple if platform.name == EXISTING else _install_renderer
+        bring_up.up(lambda: _needed(where, folders), nodes, platform, steps, meanwhile)
+        run_dir = last or places.new_run_dir(settings.run)
+        environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
+        environment |= {} if seed is None else {SEED_VARIABLE: str(seed)}
+        profiles = choice.settle_profiles(where)
+        jobs = jobs or min(profile.jobs for profile in profiles.values())
+        words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *rerun.ARGUMENTS[: 2 * failed], *arguments]
+        with use_measured(run_dir, where.connect, profiles), warning.passed_on(run_dir / "results", tell):
+            code = _behave_in_cluster(words, environment, where, steps) if in_cluster else behave(words, environment)
+    return code, run_dir
+
+
+def _without_results(words: str, config: Any) -> str:
+    """Leaves these words where CI would find the outcome of an earlier run, and returns them."""
+    conclusion.without_results(words)
+    if config and config.junit:
+        junit.write_trouble(words, _junit_file(config))
+    return words
+
+
+def _junit_file(config: Any) -> Path:
+    return project_dir() / str(config.junit_directory) / junit.FILE
+
+
+def _install_renderer() -> None:
+    """What fails here is tried again, and told, when the report is built."""
+    with suppress(Refusal):
+        report.install()
+
+
+def _notify(address: str, text: str, steps: Steps) -> None:
+    """The outcome stays what it is when nobody hears of it."""
+    if address and (why := post(text, address)):
+        steps.say(f"The address of --notify was not told: {why}")
+
+
+def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
+    """Run behave against the cluster that `choice` has settled on, as a process of its own; return its exit code.
+
+    INTERRUPTED when the run was stopped by a signal; behave has cleaned up then.
+    """
+    command = [sys.executable, "-m", "behave", *selection.checked(arguments)]
+    variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid()), locks.HELD_VARIABLE: "1"}
+    process = subprocess.Popen(command, cwd=project_dir(), env=variables, process_group=0)
+    code, interrupted = interrupts.wait_for(process)
+    return ExitCode.INTERRUPTED if interrupted else code
+
+
+def _behave_in_cluster(
+    arguments: Sequence[str], environment: dict[str, str], where: choice.Choice, steps: Steps
+) -> int:
+    from holdfast.runner.in_cluster import run  # few need it
+
+    return run.behave(arguments, environment, where, steps)
+
+
+def report_again() -> int:
+    """Build the report of the newest run again, and the page of the catalogue."""
+    steps = Steps()
+    newest = report.newest_results()
+    verdict = conclusion.conclude(newest.parent)
+    _tell(verdict, conclusion.build_report(newest.parent, verdict), steps)
+    return ExitCode.OK
+
+
+def show_catalogue() -> int:
+    """Print every promise with the last word on it, and write the page."""
+    print(conclusion.text_of_catalogue())  # noqa: T201 (what the command is for)
+    _tell_unreadable(Steps())
+    page = write_page(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
+    Steps().say(f"catalogue: {page}")
+    return ExitCode.OK
+
+
+def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
+    """Verdict, JUnit, page and report of a finished run, and its exit code: all are green, or none is."""
+    results = run_dir / "results"
+    verdict = conclusion.verdict_of(results)
+    if code == ExitCode.OK and not verdict.green:
+        steps.say(f"behave ended with 0, but the results say otherwise: {verdict.complaint}")
+        code = ExitCode.PROMISE_BROKEN
+    if code not in (ExitCode.OK, ExitCode.NOTHING_RUN) and not red_results(results):
+        why = "The console says why." if verdict.checked else "No scenario with the id of a promise was run."
+        report_run(config, results, f"The run did not end well: its exit code is {code}.\n{why}")
+    if config.junit:
+        junit.write(last_told(results), _junit_file(config))
+    verdict = conclusion.conclude(run_dir)
+    with steps.step("building the report", usually_s=3):
+        built = conclusion.build_report(run_dir, verdict)
+    _tell(verdict, built, steps)
+    return code
+
+
+def _folders(arguments: Sequence[str]) -> set[str]:
+    """The folders of the features of which behave will choose scenarios with these arguments."""
+    config = selection.settings_of(arguments)
+    return {system_of(str(file)) for file, feature in features_of() if chosen_tags([feature], config)}
+
+
+def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
+    try:
+        return choice.settle_profiles(where)
+    except Refusal:  # the cluster is still to be brought up
+        return {USUAL: load_profile(USUAL)}
+
+
+def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.System]:
+    """The reference systems and set-ups that promise one of these folders of features."""
+    promising = {name: one for name, one in _profiles(where).items() if folders & set(one.promises)}
+    named = [word for name, one in promising.items() for word in (name, *one.promises)]
+    namespaces = {one.cluster.namespace for one in promising.values()}
+    if namespaces - {one.namespace for one in systems.among(named)} and where.platform.name != EXISTING:
+        with suppress(Refusal, ApiError):  # a set-up that somebody's own profile describes must not be put to sleep
+            named += [name for name, home in systems.delivered(where.connect()).items() if home in namespaces]
+    return systems.among(named)
+
+
+def _tell_unreadable(steps: Steps) -> None:
+    for why in unreadable():
+        steps.say(f"{why} Its scenarios are not counted.")
+
+
+def _tell(verdict: Verdict, built: Path, steps: Steps) -> None:
+    _tell_unreadable(steps)
+    for line in verdict.lines():
+        steps.say(line)
+    steps.say(f"report: {built}")
+    steps.say(f"catalogue of promises: {built.with_name('catalogue.html')}")

@@ -1,0 +1,62 @@
+"""The vocabulary of the features for who writes one: each sentence, what it does, one from a feature, and what fits."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Any
+
+from behave.formatter.steps import StepsUsageFormatter
+from behave.matchers import ParseMatcher
+
+from holdfast.runner.vocabulary import all_victims, closed_lists
+
+_ORDER = ("given", "when", "then")
+_TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # not everything can happen to everybody
+
+
+class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
+    """A formatter of `behave --dry-run` over all features; a sentence that no feature uses is said to be so.
+
+    With `-D about=WORDS` it shows only what has to do with these words; the name of a folder of features, such as
+    `postgres`, stands for all that is used there, too. The name of a system leaves out the words of the others.
+    """
+
+    name = "steps.examples"
+    description = "Shows each step with its explanation and an example."
+
+    def report(self) -> None:
+        """Writes it, in the order of the words Given, When, Then; then the words for the gaps in the sentences."""
+        about = str(self.config.userdata.get("about", "")).lower()
+        types: set[str] = set()
+        fitting = _fitting(about)
+        for kind in _ORDER:
+            for definition in sorted(self.step_registry.steps[kind], key=lambda one: one.pattern):
+                used = self.step_usage_database.get(definition, [])
+                there = [step for step in used if f"features/{about}/" in step.location.filename]
+                entry, own = _entry(kind, definition, there or used), re.findall(r":(\w+)\}", definition.pattern)
+                if there or about in "\n".join([entry, *fitting(own)]).lower():
+                    self.stream.write(entry)
+                    types.update(own)
+        self.stream.write("\n".join(fitting(sorted(types))) if types else f'No sentence is about "{about}".\n')
+
+
+def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
+    example = f"e.g. {kind.title()} {used[0].name}  ({used[0].location})" if used else "(no feature uses it)"
+    about = inspect.getdoc(definition.func) or ""
+    lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
+    return "\n".join([*lines, f"    {example}", "", ""])
+
+
+def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
+    """Gives for each of some types a paragraph with its words, or with an example where there are too many of them."""
+    lists: dict[str, Iterable[str]] = {**closed_lists(system)}
+    lists["Victim"] = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims(system)]
+
+    def paragraphs(types: Iterable[str]) -> Iterator[str]:
+        for name in (one for one in types if one not in _TOLD_WITH_VICTIMS):
+            words = lists.get(name) or [inspect.getdoc(ParseMatcher.TYPE_REGISTRY.get(name)) or ""]
+            yield "\n".join([f"{name} is one of", *(f"    {word}" for word in words), ""])
+
+    return paragraphs

@@ -1,0 +1,89 @@
+"""Of whom a scenario speaks: a feature runs for every platform that promises its folder.
+
+Where the folder is named like a section of the profile, it runs for every entry of that section.
+"""
+
+from __future__ import annotations
+
+import copy
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from behave.model import Tag
+
+from holdfast.profiles import GENERAL, Profile
+from holdfast.report.labels import OUTSIDE, system_of
+from holdfast.runner.agreed_limits import apply_limits
+
+# behave's tags are strings with a line number, which `copy` cannot make anew; like all strings they never change.
+Tag.__deepcopy__ = lambda tag, _: tag
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """A platform, or one database, cache or website of it."""
+
+    profile: str = ""  # the name under which it was chosen; empty: the first of the run
+    entry: str = ""
+    title: str = ""
+    named: bool = False  # whether the names of features must tell it from others
+    missing: str = ""  # why there is none
+
+    def __str__(self) -> str:
+        return self.title
+
+
+def subject_of(feature: Any) -> Subject:
+    """Of whom a feature speaks; one that belongs to no system speaks of the first platform of the run."""
+    return getattr(feature, "subject", None) or Subject()
+
+
+def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) -> list[Any]:
+    """Each feature once for every subject, platform by platform, with the limits that were agreed there.
+
+    One that nobody promises stays, with the reason for which it is to be skipped. The name says of whom a feature
+    speaks, unless only one platform can be meant: names join the results of several runs.
+    """
+    found: list[Any] = []
+    for feature in features:
+        subjects = _subjects(system_of(str(feature.filename)), profiles)
+        found += [_made_for(feature, subject, profiles) for subject in subjects]
+    places = [*profiles, ""]
+    return sorted(found, key=lambda feature: places.index(subject_of(feature).profile))
+
+
+def _subjects(folder: str, profiles: Mapping[str, Profile]) -> list[Subject]:
+    if folder == OUTSIDE:
+        return [Subject()]
+    titles = _titles(profiles)
+    promising = {name: profile for name, profile in profiles.items() if folder in profile.promises}
+    if folder not in GENERAL:
+        found = [Subject(name, title=titles[name], named=len(promising) > 1) for name in promising]
+    else:
+        found = [
+            Subject(name, entry, f"{entry} of {titles[name]}", named=True)
+            for name, profile in promising.items()
+            for entry in getattr(profile, folder)
+        ]
+    who = "names an entry for it" if promising else "promises it"
+    return found or [Subject(missing=f"{folder} is not delivered: no profile of this run {who}")]
+
+
+def _titles(profiles: Iterable[str]) -> dict[str, str]:
+    """What each profile is called: a file by its name, unless two are called the same."""
+    short = {name: Path(name).stem if "/" in name else name for name in profiles}
+    number = Counter(short.values())
+    return {name: title if number[title] == 1 else name for name, title in short.items()}
+
+
+def _made_for(feature: Any, subject: Subject, profiles: Mapping[str, Profile]) -> Any:
+    made = copy.deepcopy(feature) if subject.named else feature
+    made.subject = subject
+    if subject.named:
+        made.name = f"{feature.name} ({subject})"
+    if subject.profile:
+        apply_limits(made, profiles[subject.profile].limits)
+    return made

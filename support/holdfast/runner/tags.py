@@ -1,0 +1,218 @@
+"""The closed registry of tags: what each one means, and what it does.
+
+A tag that is not in here refuses the run: a misspelt tag would otherwise select nothing, or let a scenario run that
+should not.
+"""
+
+from __future__ import annotations
+
+import difflib
+import re
+import sys
+import tomllib
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass
+from datetime import date
+from pathlib import Path
+from typing import Any, Literal
+
+from allure_commons.types import Severity
+from behave.configuration import config_filenames
+from behave.tag_expression import make_tag_expression
+
+from holdfast.base.catalogue import promises, selections
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import features_of
+from holdfast.base.paths import project_dir
+from holdfast.profiles.differences import Lacks
+from holdfast.profiles.model import Postgres, Profile, Redis, Section
+from holdfast.profiles.own import own_sections
+
+# What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
+_ALLURE = (
+    r"allure\.(label\.[\w-]+|id|epic|feature|story|parentSuite|suite|subSuite|tag|(link|issue|tms)(\.[\w-]+)?)[:=].+"
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Tag:
+    """One tag, or a family of tags when `pattern` holds more than its name."""
+
+    name: str
+    family: Literal["when", "needs", "harm", "state", "trace", "report"]
+    meaning: str
+    pattern: str = ""  # regular expression for a family; empty: the name itself
+
+    def covers(self, word: str) -> bool:
+        """Whether this entry stands for the tag `word` (without @)."""
+        return re.fullmatch(self.pattern or re.escape(self.name), word) is not None
+
+
+_PLATFORM_NEEDS = {
+    "needs.nodes.2": "at least two machines",
+    "needs.nodes.3": "at least three machines",
+    "needs.node_power": "a platform that can cut the power of a machine",
+    "needs.node_network": "a platform that can cut a machine off the network",
+    "needs.metrics": "a metrics API that answers",
+    "needs.load_generator": "vegeta, which makes the load of a crowd and is compiled for the first run that needs it",
+    "needs.ingress": "a public entrance",
+    "needs.network_policies": "enforced network policies",
+    "needs.sized_volumes": "volumes that are as large as their claims, not as the disk of their machine",
+    "needs.freezing": "a database or a website whose processes can be stopped from inside their container",
+    "needs.growth": "a website that an autoscaler sizes",
+    "needs.postgres.failover": "a database that somebody fails over",
+    "needs.web.write": "a website of which the profile says how customers have something confirmed",
+    "needs.web.https_address": "a website whose url begins with https://",
+    "needs.cluster_for_itself": "nobody else on the cluster",
+}
+
+
+_SECTIONS = ("workloads", "postgres", "redis", "web", "fault_proxy", "traces")
+# What an entry may have or not, with the section that it belongs to.
+_PARTS: Mapping[str, type[Section]] = {"patroni": Postgres, "backup": Postgres, "sentinel": Redis}
+
+
+def _profile_needs() -> dict[str, str]:
+    """What follows from the sections of a profile: something that may be done, that is there, or that is a system's."""
+    allowed = {
+        f"needs.{name}": f"that nothing speaks against: {field.description}"
+        for name, field in Lacks.model_fields.items()
+    }
+    there = {f"needs.{name}": str(Profile.model_fields[name].description) for name in _SECTIONS}
+    there |= {
+        f"needs.{section.__name__.lower()}.{name}": str(section.model_fields[name].description)
+        for name, section in _PARTS.items()
+    }
+    own = {
+        f"needs.own.{name}": str(field.description)
+        for model in own_sections().values()
+        for name, field in model.model_fields.items()
+        if field.annotation is bool or field.default is None
+    }
+    return allowed | there | own
+
+
+def own_tags(project: Path) -> list[Tag]:
+    """Those that whoever writes features here has named in pyproject.toml."""
+    settings = tomllib.loads((project / "pyproject.toml").read_text(encoding="utf-8"))["tool"]
+    return [Tag(name, "report", meaning) for name, meaning in settings.get("holdfast", {}).get("tags", {}).items()]
+
+
+REGISTRY: tuple[Tag, ...] = (
+    Tag("smoke", "when", "read-only, in seconds: one or two scenarios of each capability"),
+    Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
+    Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
+    Tag("destructive", "harm", "stops the whole system, or a machine under it; needs the cluster for itself"),
+    Tag("wip", "state", "in work: skipped with this reason, whatever --tags says"),
+    Tag("slow", "when", "takes minutes: begins first, so that the others run meanwhile"),
+    Tag("serial", "when", "must not run beside other scenarios"),
+    *(Tag(severity.value, "report", "the severity that the report shows") for severity in Severity),
+    Tag("allure.label.owner:x", "report", "a label of Allure, or a link such as allure.issue:https://...", _ALLURE),
+    Tag("issue.NNN", "trace", "an issue that concerns the scenario", r"issue\.\d+"),
+    Tag(
+        "quarantine.until.2026-12-31",
+        "state",
+        "skipped until that day; needs an @issue; from then on it fails the run",
+        r"quarantine\.until\.\d{4}-\d{2}-\d{2}",
+    ),
+    *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
+    *own_tags(project_dir()),
+)
+
+
+def find(word: str) -> Tag | None:
+    """The registry's entry for a tag without @, or for the id of a promise; None when there is none."""
+    if word in promises():
+        return Tag(word, "trace", promises()[word].title)
+    return next((tag for tag in REGISTRY if tag.covers(word)), None)
+
+
+def needs(tags: Iterable[str]) -> list[Tag]:
+    """Those of the tags that state a need."""
+    return [tag for tag in map(find, sorted(tags)) if tag and tag.family == "needs"]
+
+
+def promise_ids(tags: Iterable[str]) -> list[str]:
+    """Those of the tags that are ids of promises, in order."""
+    return sorted(tag for tag in tags if tag in promises())
+
+
+def waived(tags: Collection[str], today: date) -> str:
+    """Why a scenario is not to be run whatever the selection says; empty when nothing speaks against it.
+
+    Raises Refusal when the day of a quarantine has passed: nobody may forget it.
+    """
+    if "wip" in tags:
+        return "in work (@wip)"
+    until = next((tag.removeprefix("quarantine.until.") for tag in tags if tag.startswith("quarantine.until.")), "")
+    if not until:
+        return ""
+    if date.fromisoformat(until) < today:
+        raise Refusal(f"A quarantine ended on {until}.", "Repair the scenario or give it a new day.", ExitCode.USAGE)
+    issues = ", ".join(sorted(tag for tag in tags if tag.startswith("issue.")))
+    return f"in quarantine until {until} ({issues})"
+
+
+def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()) -> None:
+    """Raises Refusal UNKNOWN_TAG for the first word that is no known tag, with the closest known one."""
+    for word in words:
+        if find(word) or word in also:
+            continue
+        known = [*(tag.name for tag in REGISTRY), *promises(), *also]
+        close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
+        remedy = f"Did you mean @{close[0]}? " if close else ""
+        own = f'One of your own belongs into pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
+        raise Refusal(f"The tag @{word} ({origin}) is not known.", remedy + own, ExitCode.UNKNOWN_TAG)
+
+
+def origin_of(expression: str) -> str:
+    """Where a selection was written: nobody looks for a file of settings who has typed no tag."""
+    if not any(expression in word for word in sys.argv):
+        for name in config_filenames():
+            if expression in Path(name).read_text(encoding="utf-8", errors="replace"):
+                return f"in {name}"
+    return "in --tags"
+
+
+def words_of_selection(expressions: Iterable[str]) -> list[str]:
+    """The tags in the values of --tags. Raises Refusal for the old syntax, which selects nothing and looks green."""
+    found: list[str] = []
+    for expression in expressions:
+        for word in re.findall(r"[^\s()]+", expression):
+            if word.startswith(("~", "-")) or "," in word:
+                remedy = 'Write "@a or @b", "not @c".'
+                sentence = f'"{expression}" ({origin_of(expression)}) is the old way to select tags.'
+                raise Refusal(sentence, remedy, ExitCode.UNKNOWN_TAG)
+            if word.lower() not in ("and", "or", "not", "true", "false") and "*" not in word:
+                found.append(word.removeprefix("@"))
+    return found
+
+
+def refuse_unknown_tags(selection: Iterable[str], features: Path | None = None) -> None:
+    """Raises Refusal for the first unknown tag on the command line, then in any feature file of the project."""
+    for expression in selection:
+        refuse_unknown(words_of_selection([expression]), origin_of(expression), selections())
+    for file, feature in features_of(features):  # a file that cannot be read is the runner's business
+        refuse_unknown(tags_in(feature), file.name)
+
+
+def spelt_out(config: Any) -> Any:
+    """behave's settings, changed: a selection is the promises that it stands for, and @nightly has to be asked for."""
+    chosen, meant = [config.tags] if isinstance(config.tags, str) else config.tags, selections()
+
+    def promised(word: re.Match[str]) -> str:
+        ids = meant.get(word[0].removeprefix("@"))
+        return f"({' or '.join(f'@{one}' for one in ids)})" if ids else word[0]
+
+    spelt = [re.sub(r"[^\s()]+", promised, expression) for expression in chosen if expression]
+    by_day = [] if any("nightly" in expression for expression in spelt) else ["not @nightly"]
+    config.tag_expression = make_tag_expression([*spelt, *by_day])
+    return config
+
+
+def tags_in(feature: Any) -> list[str]:
+    """Every tag that is written in a feature, wherever it stands."""
+    outlines = [item for item in feature.walk_scenarios(with_outlines=True) if hasattr(item, "examples")]
+    examples = [table for outline in outlines for table in outline.examples]
+    holders = [feature, *feature.rules, *feature.walk_scenarios(with_outlines=True), *examples]
+    return [str(tag) for holder in holders for tag in holder.tags]

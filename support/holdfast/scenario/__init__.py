@@ -1,0 +1,1 @@
+"""What one scenario works with: its world, the installation under test, traffic, and the injected faults."""

@@ -1,0 +1,253 @@
+"""Breaking a system on purpose: who may, what must be at rest before, and what must be whole again when it is over."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
+
+from holdfast.base.errors import ExitCode, Refusal, Skipped
+from holdfast.base.expect import expect
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.clusters.base import NodeFaults
+from holdfast.faults import history
+from holdfast.faults.base import Fault, FaultRunner, Injection, Marker
+from holdfast.faults.calls import CallsDisturbed
+from holdfast.faults.nodes import ClusterPowerOff, NodeFault
+from holdfast.report.attach import attach_text
+from holdfast.scenario.cordons import refuse_cordoned
+from holdfast.scenario.drift import Arrangement, arrangement, is_as_before
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.recovery import (
+    Restarts,
+    SystemHealth,
+    count_restarts,
+    is_full,
+    none_unexpected,
+    read_strength,
+    sizes,
+)
+from holdfast.scenario.workloads import Pod, all_pods
+from holdfast.scenario.world import World
+from holdfast.stores.redis.cluster import Redis, can_never_agree
+
+_CALM_AFTER_CALLS_S = 1.0  # no instance was touched, so none is announced anew: some looks for circuit breakers
+# After a machine has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
+_CALM_AFTER_MACHINE_S = 25.0
+_KILLED_S = 10.0  # seconds after its time until an instance that does not end by itself is gone
+_LONGEST_DEPARTURE_S = 600.0  # far above the 30 to 120 s that instances are usually given
+FULL_STRENGTH_S = 120.0  # seconds: the limit of what is promised after every fault, whatever the scenario says (bar B6)
+
+
+@dataclass(slots=True)
+class Injector:
+    """Injects the faults of one scenario, ends them at its end, and then demands the system's full strength."""
+
+    world: World
+    runner: FaultRunner
+    restarts: Restarts
+    sizes: Mapping[str, int]  # of what an autoscaler sizes, before the first fault
+    arranged: Arrangement  # before the first fault
+    open: list[Injection] = field(default_factory=list)
+    calm: float = 0.0  # seconds for which full strength must hold
+    struck: bool = False  # whether anything may have been broken
+
+    @property
+    def system(self) -> Installation:
+        """What is broken."""
+        return self.world.installation
+
+    def inject(
+        self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False, calm: float = 0.0
+    ) -> Injection:
+        """Injects a fault between two marks of the probes. `hit`: instances whose restart it explains.
+
+        `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
+        """
+        self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
+        self.restarts.explained |= {pod.name for pod in hit}
+        # On top of everything that the scenario has registered so far: first the faults end, then full strength is
+        # demanded, then shops are removed.
+        self.world.clean_ups.renew("see the system at full strength again", self.demand_full_strength)
+        self.world.clean_ups.renew("end every fault", self.end_all)
+        history.remember(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
+        struck_before, self.struck = self.struck, True
+        try:
+            injection = self.runner.inject(
+                fault, runs, within=self.world.suite.limits.fault_effect, alongside=alongside or bool(self.open)
+            )
+        except (Refusal, Skipped):  # refused before anything was touched
+            self.struck = struck_before
+            raise
+        self.open.append(injection)
+        attach_text("Proof of the fault", injection.proof)
+        return injection
+
+    def once(self, fault: Fault, hit: Sequence[Pod], runs: Sequence[Marker] = (), *, alongside: bool = False) -> None:
+        """Injects a fault that is over as soon as it has happened."""
+        self.end(self.inject(fault, runs, hit, alongside=alongside))
+
+    def end(self, injection: Injection, runs: Sequence[Marker] = ()) -> None:
+        """Ends a fault now, or notices that it has ended by itself; `runs` mark when it was seen to be over."""
+        self.runner.end(injection, runs, within=self.world.suite.limits.fault_effect)
+        self.open.remove(injection)
+
+    def end_all(self) -> None:
+        """Ends what is still open, last first."""
+        for injection in reversed(list(self.open)):
+            self.end(injection)
+
+    def demand_full_strength(self, within: float = FULL_STRENGTH_S) -> None:
+        """Raises Broken unless everything is whole again in the promised time and nothing restarted without cause."""
+        if not self.struck:
+            return
+        promise = self.system.always
+        self.world.invariants |= {promise: False} if promise else {}
+
+        def look(deadline: Deadline) -> SystemHealth:
+            return read_strength(self.system, deadline, self.sizes)
+
+        reason = self._told("The system has not returned to full strength by itself")
+        self.world.eventually(look, is_full(), within, reason, lasting=self.calm)
+        unexpected = self.restarts.unexpected(self.system)
+        expect(unexpected, none_unexpected(), self._told("An instance has restarted although no fault hit it"))
+        self.demand_arrangement()
+        self.world.invariants |= {promise: True} if promise else {}
+
+    def demand_arrangement(self) -> None:
+        """Raises Broken unless labels, settings and sizes are those before the first fault."""
+        now = arrangement(self.system)
+        expect(now, is_as_before(self.arranged), self._told("The system is not set up as before the fault"))
+
+    def _told(self, reason: str) -> str:
+        return f"{reason} ({self.system.always})" if self.system.always else reason
+
+
+def _calm_after(fault: Fault, usual: float) -> float:
+    if isinstance(fault, NodeFault | ClusterPowerOff):
+        return _CALM_AFTER_MACHINE_S
+    return _CALM_AFTER_CALLS_S if isinstance(fault, CallsDisturbed) else usual
+
+
+def injector(world: World) -> Injector:
+    """The scenario's own, made before the first fault, when all is at rest; it remembers restarts, sizes, settings.
+
+    Raises Refusal where nothing may be broken now, and Broken when by its settings it never may.
+    """
+    try:
+        return world.things.get(Injector)
+    except Unknown:
+        system, runner = world.installation, world.suite.faults().runner
+        refuse_cordoned(system)
+        _await_departures(world)
+        runner.check(system.namespace)
+        _demand_running(world)
+        _demand_rest(world)
+        made = Injector(world, runner, count_restarts(system), sizes(system), arrangement(system))
+    world.things.put(made)
+    return made
+
+
+def warm_up(world: World) -> None:
+    """Waits until all is at rest, and then until customers are served steadily. Raises as `injector` and Traffic do.
+
+    In this order: the look at everything takes seconds of busy processors, and a customer who is turned away between
+    the steady ones and the fault spoils the verdict.
+    """
+    injector(world)
+    world.traffic.warm_up(world.suite.limits.warm_up)
+
+
+def _await_departures(world: World) -> None:
+    """Instances that a release has just replaced leave within the time that each was given for it.
+
+    One that takes longer than that is not waited for: the guards refuse to break anything beside it.
+    """
+    system = world.installation
+
+    def leaving(_: Deadline) -> list[str]:
+        due = system.cluster.now() - timedelta(seconds=_KILLED_S)
+        metadata = [body["metadata"] for part in system.profile.entries for body in system.parts.bodies(part)]
+        dated = {one["name"]: one["deletionTimestamp"] for one in metadata if "deletionTimestamp" in one}
+        return [name for name, until in dated.items() if datetime.fromisoformat(until) > due]
+
+    nobody: ComplaintMatcher[list[str]] = without_complaints("no instance on its way out", list)
+    reason = "Instances that are on their way out must have left before anything is broken"
+    world.eventually(leaving, nobody, _LONGEST_DEPARTURE_S, reason)
+
+
+def _demand_running(world: World) -> None:
+    """What restarts again and again is ready for moments, and its restarts would be booked on the fault.
+
+    Restarts that earlier faults explain are no trouble. Those of a system that has just started get as long to be over
+    as they would get after a fault.
+    """
+
+    def troubled(_: Deadline) -> list[str]:
+        return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
+
+    running: ComplaintMatcher[list[str]] = without_complaints("every instance running before anything is broken", list)
+    reason = "An instance does not keep running, and nothing was broken on purpose"
+    try:
+        world.eventually(troubled, running, FULL_STRENGTH_S, reason)
+    except Broken as broken:
+        raise _not_now(reason, troubled(Deadline(world.suite.limits.at_rest))) from broken
+
+
+def _demand_rest(world: World) -> None:
+    """What was wrong before a fault says nothing of the promise, unless the system is set up to be like that."""
+    at_rest: ComplaintMatcher[list[str]] = without_complaints("at rest before anything is broken", list)
+    for one in world.components:
+        reason = f'"{one.name}" is not at rest, and nothing was broken on purpose'
+        try:
+            world.eventually(one.unsettled, at_rest, world.suite.limits.at_rest, reason)
+        except Broken as broken:
+            if isinstance(one, Redis) and can_never_agree(one.view().watchers):
+                raise
+            raise _not_now(reason, one.unsettled(Deadline(world.suite.limits.at_rest))) from broken
+
+
+def _not_now(reason: str, seen: Sequence[str]) -> Refusal:
+    told = "; ".join(seen) or "it comes and goes"
+    return Refusal(f"{reason}: {told}.", "Mend that, then run it again.", ExitCode.UNSAFE_TARGET)
+
+
+def restarted_in_vain(world: World) -> list[str]:
+    """Instances that have restarted since the first fault although none hit them, each with why."""
+    made = world.things.find(Injector)
+    return made.restarts.unexpected(made.system) if made else []
+
+
+def fault_lasts(world: World) -> bool:
+    """Whether something that the scenario has broken for some time has not been mended yet."""
+    made = world.things.find(Injector)
+    return made is not None and any(one.fault.seconds for one in made.open)
+
+
+def after_a_loss(world: World) -> Injector:
+    """The scenario's injector. Raises Unknown when nothing was broken: then nothing can have come back either."""
+    found = world.things.get(Injector)
+    if not found.struck:
+        raise Unknown("nothing was broken before this was asked")
+    return found
+
+
+def node_faults(world: World) -> NodeFaults:
+    """Makes machines fail. Raises Unknown where the platform cannot."""
+    if world.suite.platform.node_faults is None:
+        raise Unknown("this platform cannot make machines fail")
+    return world.suite.platform.node_faults
+
+
+def shaken_by_loss_of(system: Installation, node: str) -> list[Pod]:
+    """All instances on a machine, and those anywhere that restart by themselves when their queue is away for long.
+
+    Whatever works behind no website does so after 40 s without the queue, and the way to the new one is slow while
+    names of a machine that does not answer are still given out.
+    """
+    served = {name for site in system.profile.web.values() for name in site.workloads}
+    waiting = system.profile.workloads.keys() - served if system.profile.redis else ()
+    return [
+        pod for name in system.profile.entries for pod in system.parts.pods(name) if pod.node == node or name in waiting
+    ]

@@ -1,0 +1,36 @@
+"""The standard health question of gRPC (grpc.health.v1): what an instance says of itself, and whether that is true."""
+
+from __future__ import annotations
+
+import base64
+
+from holdfast.clients.http import Call
+from holdfast.observer.observer import Observer
+
+SERVING = "SERVING"
+_CHECK = "/grpc.health.v1.Health/Check"
+_STATES = ("UNKNOWN", SERVING, "NOT_SERVING", "SERVICE_UNKNOWN")  # by their numbers
+_NOBODY = "nobody.has.made.this.Service"
+
+
+def say(observer: Observer, address: str, within: float, service: str = "") -> str:
+    """What whoever listens at host:port says of a service, or of itself; the code, or the error, of a refusal."""
+    name = service.encode()
+    message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the question, a text
+    question = Call("POST", _CHECK, base64.b64encode(message).decode())
+    (came,) = observer.ask_grpc(f"http://{address}", [question], within=within)
+    if came.status != 200:  # the only status of an answer
+        return came.error or str(came.json()["error"]["code"])
+    return _STATES[(base64.b64decode(came.text) or b"\0")[-1]]  # field 1 of the answer, a number; 0 is left out
+
+
+def trouble(observer: Observer, address: str, within: float, service: str = "") -> str:
+    """Why nobody can rely on what it says; empty when it calls itself or this service ready, and only what there is."""
+    said = say(observer, address, within, service)
+    if "time is over" in said:
+        return f"the health answer came too late: none within {within:g} s"
+    if said != SERVING:  # states and codes are written in capitals, the trouble of a connection is not
+        return f"says {said} of {service or 'itself'}" if said.isupper() else said
+    if (other := say(observer, address, within, _NOBODY)) == SERVING:
+        return "calls itself ready although it is not: it says the same of a service that does not exist"
+    return "" if other == "NOT_FOUND" else f"says {other} of a service that does not exist"

@@ -1,0 +1,330 @@
+"""One fault under traffic: when it came, whom it hit, how long customers were away, and why."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Self
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.faults.base import Fault, Injection
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.downtime import Moment
+from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.observer.verdicts import Measurement, Verdict, measure
+from holdfast.report.attach import attach_svg, attach_table
+from holdfast.report.charts import FAIL, INFO, OK, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
+from holdfast.report.outages import Outage
+from holdfast.scenario.fault_injection import after_a_loss, injector, warm_up
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+
+# Reaching for what was away costs a few seconds after the fault has ended; the traffic goes on until then.
+_AFTER_S = 2.0
+_LOOK_S = 5.0  # seconds for one look at everything that the system consists of
+_SHOWN = 3  # different answers that show the pattern
+_OUTCOMES = {"ok": OK, "fail": FAIL}  # everything else: nobody can know
+
+# What customers do again after a failure, in the words of the features, and how it is told that they do not.
+BACK = {"can buy": "could not buy", "are served": "were not served"}
+
+PodUsage = tuple[str, str]  # name and value
+
+
+@dataclass(frozen=True, slots=True)
+class Judged:
+    """A verdict with what explains it: causes seen in the live system first, then the figures beside it."""
+
+    verdict: Verdict
+    causes: Sequence[str] = ()
+    figures: Sequence[PodUsage] = ()
+
+    def attach(self, name: str) -> Judged:
+        """Attaches the figures to the running step; the verdict itself."""
+        attach_table(name, ["figure", "value"], [("verdict", str(self.verdict)), *self.figures])
+        return self
+
+
+def keeps_the_promise(promise: str) -> ComplaintMatcher[Judged]:
+    """Matches a verdict "kept". Raises Unknown for a measurement that can say neither kept nor broken."""
+
+    def complaints(judged: Judged) -> list[str]:
+        if judged.verdict.kept:
+            return []
+        if judged.verdict.kind != "broken":
+            raise Unknown(f"{promise}: {judged.verdict}; {'; '.join(judged.causes)}".rstrip("; "))
+        figures = [f"{name} {value}" for name, value in judged.figures]
+        return [*judged.causes, judged.verdict.reason, *figures]
+
+    return without_complaints(promise, complaints)
+
+
+@dataclass(slots=True)
+class Incident:
+    """What is known of one fault. Each kind of incident adds what only it knows: causes, figures, further probes."""
+
+    world: World
+    traffic: Traffic
+    leader: Pod | None  # who led before the fault; None: nobody leads, or it was not about the leader
+    causes: Sequence[str] = field(default=(), kw_only=True)  # what was wrong already before the fault
+    shows_late: bool = field(default=False, kw_only=True)  # whether customers may notice it only towards its end
+    missing: str = field(default="missing after failover", kw_only=True)  # how lost writes are told
+    # What keeps customers away when the fault is over: given the seconds that were promised, looked at after them.
+    aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
+    # Since `strike`:
+    injection: Injection = field(init=False)
+    bar: RecoveryBudget = field(init=False)  # what the live settings allow
+    instances: Mapping[str, Sequence[Pod]] = field(
+        default_factory=dict, init=False
+    )  # in service before, of each workload by its name
+
+    @classmethod
+    def of(cls, world: World) -> Self:
+        """The scenario's incident as one of this kind. Raises Unknown when it is another one, or there was none."""
+        if not isinstance(world.incident, cls):
+            raise Unknown(f"what was broken tells nothing of this: {world.incident.injection.fault.target}")
+        return world.incident
+
+    @property
+    def system(self) -> Installation:
+        """What was hit."""
+        return self.world.installation
+
+    @property
+    def fault(self) -> float:
+        """The moment before the fault, on the customers' clock."""
+        return self.traffic.run.marks[self.injection.before]
+
+    @property
+    def in_effect(self) -> float:
+        """The moment after the fault had been injected."""
+        return self.traffic.run.marks.get(self.injection.after, self.fault)
+
+    @property
+    def at(self) -> float:
+        """The moment before the fault, on the suite's clock."""
+        return self.traffic.run.to_suite_time(self.fault)
+
+    def strike(
+        self, fault: Fault, bar: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
+    ) -> Self:
+        """Injects the fault while the customers go on. `hit`: who is hit when it is not the leader."""
+        system, ready = self.system, injector(self.world)
+        self.bar = bar
+        self.instances = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
+        whom = hit or ([self.leader] if self.leader else [])
+        runs = [self.traffic.run, *self.traffic.others]
+        self.injection = ready.inject(fault, runs, whom, alongside=alongside)
+        return self
+
+    def left(self, limit: float) -> float:
+        """Seconds that are left of a time that began with the fault; 0 when it is over."""
+        return max(0.0, limit - (SYSTEM_CLOCK.now() - self.at))
+
+    def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
+        """Lets the customers go on until as many are served as a verdict needs, or the promise is long over.
+
+        `since`: a later moment, where the verdict counts from it.
+        """
+        self.traffic.settle(since.before if since else self.in_effect, limit + self.world.suite.limits.settle)
+
+    def stop_all(self, since: Moment | None = None) -> None:
+        """Ends the customers everywhere, as soon as enough was confirmed after the last failure, and after `since`."""
+        self.settle(self.world.suite.limits.settle, since)
+        self.traffic.stop_all()
+
+    def await_end(self) -> None:
+        """Waits, with the customers going on, until a fault that ends by itself has ended; one that was ended is."""
+        ready = injector(self.world)
+        if self.injection not in ready.open:
+            return
+        ends = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds + _AFTER_S
+        wait_until(self.world, ends, "The fault does not end")
+        ready.end(self.injection, [self.traffic.run])
+
+    def end(self) -> Moment:
+        """Waits for the end of the fault; between which moments it came. Raises Unknown when nobody saw it."""
+        self.await_end()
+        seen_over = self.traffic.run.marks.get(self.injection.ended)
+        if seen_over is None:
+            raise Unknown("nobody saw the end of the failure")
+        return Moment(self.in_effect + self.injection.fault.seconds, seen_over)
+
+    def confirmed_after(self) -> list[Attempt]:
+        """Confirmed writes of every kind that began after the fault was in effect and name who confirmed them."""
+        found = self.traffic.attempts(*self.traffic.writers)
+        return [one for one in found if one.ok and one.answered_by and one.start >= self.in_effect]
+
+    def judge(
+        self, limit: float, since: Moment | None = None, causes: Sequence[str] = (), figures: Sequence[PodUsage] = ()
+    ) -> Judged:
+        """Whether customers were served again `limit` seconds after the fault, or after a later moment of it.
+
+        Lets them go on until that can be told, ends them, measures, judges, and draws the picture, in this order. A
+        later moment has causes and figures of its own, given here.
+        """
+        if self.shows_late:
+            self.await_end()
+        self.settle(limit, since)
+        measured = [self.measure(name, since) for name in (self.traffic.leading, *self.traffic.beside)]
+        seen = max(measured, key=lambda one: (not one.bounds.recovered, one.bounds.lower))
+        verdict = seen.judge(limit, self.traffic.needed) if since else self.decide(seen, limit)
+        attach_svg(
+            "What customers got", self._picture(seen, limit + (since.after - self.fault if since else 0), verdict)
+        )
+        self._outage(seen, limit, since).attach()
+        why = [*(causes if since else self.explain(seen, limit)), *self._told(seen, since)]
+        found = [*self._figures(seen, limit, verdict), *figures, *([] if since else self.figures(limit))]
+        return Judged(verdict, why, found).attach("Figures of the incident")
+
+    def measure(self, probe: str, since: Moment | None = None) -> Measurement:
+        """How long one probe was away; ends the customers."""
+        journal = self.traffic.stop()
+        until = self.traffic.settled_until
+        return measure(journal, probe, self.fault, self.in_effect, until=until, since=since)
+
+    # What a kind of incident may add.
+
+    def decide(self, seen: Measurement, limit: float) -> Verdict:
+        """The verdict over what customers got."""
+        return seen.judge(limit, self.traffic.needed)
+
+    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """Why customers were away for too long, from what was seen beside them."""
+        del seen, limit
+        return self.causes
+
+    def why_missing(self) -> Sequence[str]:
+        """Why confirmed writes may be missing after it."""
+        return self.causes
+
+    def figures(self, limit: float) -> Sequence[PodUsage]:
+        """What else is worth knowing."""
+        del limit
+        return ()
+
+    def _told(self, seen: Measurement, since: Moment | None) -> list[str]:
+        worst = seen.bounds.worst
+        start = since.after if since else worst.last_good if worst else self.fault
+        attempts = self.traffic.attempts(seen.probe)
+        errors = {one.error for one in attempts if not one.ok and one.start >= start}
+        told = [f"{self.traffic.who} were told: {text}" for text in sorted(errors - {""})[:_SHOWN]]
+        return [*self.traffic.explain(errors), *told]
+
+    def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
+        bounds, who = seen.bounds, seen.probe
+        start = since.after if since else self.fault
+        return Outage(
+            who=self.traffic.all_titles.get(who, who),
+            least=bounds.lower,
+            most=bounds.upper if bounds.recovered else None,
+            promised=float(limit),  # a step gives a number that knows its words
+            tried=sum(one.start >= start for one in self.traffic.attempts(who)),
+            risk="" if since or not math.isfinite(self.bar.seconds) else self.bar.cause(limit),
+        )
+
+    def _figures(self, seen: Measurement, limit: float, verdict: Verdict) -> list[PodUsage]:
+        bounds, evidence = seen.bounds, seen.evidence
+        late = f"{evidence.late.p99 * 1000:.0f} ms; {evidence.late.worst * 1000:.0f} ms"  # milliseconds
+        found = [
+            (f"{self.traffic.who} away", str(bounds)),
+            ("promised", f"{limit:g} s"),
+            *([("bar", str(self.bar))] if self.bar is not NOT_DERIVED else []),
+            ("proof of the fault", self.injection.proof),
+            ("confirmed before / after", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
+            ("observer late (99 %; at worst)", late),
+        ]
+        if verdict.kept and bounds.lower > self.bar.seconds:
+            found.append(("remark", "slower than its settings allow, inside the promise"))
+        if warming := self.traffic.stop().failed_unsteady(self.traffic.leading):
+            told = "; ".join(sorted({one.error for one in warming}))
+            found.append(("remark", f"{len(warming)} attempts failed while the customers warmed up: {told}"))
+        return found
+
+    def _picture(self, seen: Measurement, limit: float, verdict: Verdict) -> str:
+        """The attempts around the fault with bounds, promise and bar."""
+        worst, zero, fault = seen.bounds.worst, self.fault, self.injection.fault
+        after = max(self.confirmed_after(), key=lambda one: one.end, default=None)
+        titles = {self.traffic.leading: self.traffic.leading, **self.traffic.all_titles}
+        probes = [(title, self.traffic.attempts(name)) for name, title in titles.items()]
+        chart = FailoverChart(
+            title=f"{titles[seen.probe].capitalize()}: {verdict.reason}",
+            series=[ChartSeries(title, [_point(one, zero) for one in found]) for title, found in probes if found],
+            fault=f"{fault.target}: {fault.kind}",
+            fault_until=fault.seconds or None,
+            lower=Span(worst.first_failed - zero, worst.last_failed - zero) if worst else None,
+            upper=Span(worst.last_good - zero, worst.back - zero) if worst and worst.recovered else None,
+            limit=limit,
+            bar=self.bar.seconds if math.isfinite(self.bar.seconds) else None,  # endless: nothing to draw
+            leader_before=self.leader.name if self.leader else "",
+            leader_after=after.answered_by if after and self.leader else "",
+        )
+        return failover_chart(chart)
+
+
+def _point(attempt: Attempt, zero: float) -> ChartPoint:
+    return ChartPoint(attempt.planned - zero, _OUTCOMES.get(attempt.outcome, INFO), attempt.seconds)
+
+
+@dataclass(slots=True)
+class PartHit(Incident):
+    """A part was hit, or the calls to it, and nobody's role as a leader."""
+
+    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """What is not whole now."""
+        del seen, limit
+        return [*self.causes, *(text for one in self.system.workloads for text in one.problems(Deadline(_LOOK_S)))]
+
+
+def let_happen(
+    world: World,
+    fault: Fault,
+    hit: Sequence[Pod] = (),
+    *,
+    alongside: bool = False,
+    aftermath: Callable[[float], Sequence[str]] = lambda _: (),
+) -> Injection:
+    """Injects a fault that hits these instances, or none of them, such as one in the calls between two services.
+
+    Under the eyes of customers it becomes the scenario's incident, unless an earlier fault still lasts: then customers
+    are away since that one. `alongside`: the system need not be whole.
+    """
+    traffic, ready, earlier = world.find_traffic(), injector(world), world.find_incident(Incident)
+    if traffic is None or (earlier and earlier.injection in ready.open and earlier.injection.fault.seconds):
+        runs = [traffic.run, *traffic.others] if traffic else []
+        return ready.inject(fault, runs, hit, alongside=alongside)
+    warm_up(world)
+    incident = PartHit(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
+    world.incident = incident.strike(fault, hit=hit, alongside=alongside)
+    return incident.injection
+
+
+def judge_after_end(incident: Incident, limit: float) -> Judged:
+    """Whether customers were served again for good `limit` seconds after the fault had ended.
+
+    Raises Unknown when nobody saw it end.
+    """
+    end = incident.end()
+    over = f"{incident.injection.fault.seconds:g} to {end.before - incident.in_effect:.1f} s after it had begun"
+    judged = incident.judge(limit, end, figures=[("failure over", over)])
+    return judged if judged.verdict.kept else replace(judged, causes=[*incident.aftermath(limit), *judged.causes])
+
+
+def end_failures(world: World) -> None:
+    """Ends what was broken, as soon as customers have seen all of it. Raises Unknown when nothing was broken."""
+    if incident := world.find_incident(Incident):
+        incident.await_end()
+    after_a_loss(world).end_all()
+
+
+def wait_until(world: World, moment: float, reason: str) -> None:
+    """Waits for a moment on the suite's clock."""
+    reached: ComplaintMatcher[float] = without_complaints(
+        "that moment", lambda now: [] if now >= moment else [f"{moment - now:.0f} s to go"]
+    )
+    left = max(0.0, moment - SYSTEM_CLOCK.now()) + _AFTER_S
+    world.eventually(lambda _: SYSTEM_CLOCK.now(), reached, left, reason, must_take_it=True)

@@ -1,0 +1,97 @@
+"""Full strength: what a system must have again after every fault, by itself."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline
+from holdfast.kube.workloads import failed_checks, last_told
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod, all_pods
+
+_UNANSWERED = re.compile(r"deadline exceeded|timed? ?out|connection re(fused|set)|EOF", re.IGNORECASE)
+
+
+@dataclass(frozen=True, slots=True)
+class SystemHealth:
+    """What is wrong with all components at one moment."""
+
+    problems: Sequence[str]
+
+    def __str__(self) -> str:
+        return "; ".join(self.problems) or "everything whole"
+
+
+def read_strength(system: Installation, deadline: Deadline, before: Mapping[str, int] | None = None) -> SystemHealth:
+    """Every component anew; none may be larger than it was `before`."""
+    problems = [text for one in system.components for text in one.problems(deadline)]
+    return SystemHealth([*problems, *_grown(system, before or {})])
+
+
+def sizes(system: Installation) -> dict[str, int]:
+    """To how many instances everything is set that an autoscaler sizes. The other sizes are settings like any other."""
+    scaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
+    return {name: system.parts.state(name).desired for name in scaled}
+
+
+def _grown(system: Installation, before: Mapping[str, int]) -> list[str]:
+    return [
+        f"{system.profile.entry(name).name} is set to {now} instances, {before[name]} before the fault"
+        for name, now in (sizes(system) if before else {}).items()
+        if now > before[name]
+    ]
+
+
+def is_full() -> ComplaintMatcher[SystemHealth]:
+    """Matches when every component is whole."""
+    return without_complaints("every component whole, with all its instances", lambda seen: seen.problems)
+
+
+@dataclass(slots=True)
+class Restarts:
+    """How often each instance had restarted before the first fault, and which of them a fault may have restarted."""
+
+    before: Mapping[str, tuple[str, str, int]]  # uid -> part, name and count
+    explained: set[str] = field(default_factory=set)  # names of instances that a fault has hit
+    since: str = ""  # when they were counted, as Kubernetes writes a time
+
+    def unexpected(self, system: Installation) -> list[str]:
+        """Instances that have restarted although no fault hit them, each with why."""
+        found = []
+        for pod in all_pods(system):
+            _, name, count = self.before.get(pod.uid, ("", pod.name, 0))
+            if pod.restarts > count and name not in self.explained:
+                why = self._dependence(system, pod) or pod.last_end
+                found.append(f"{name} has restarted {pod.restarts - count} times{f' ({why})' if why else ''}")
+        return found
+
+    def _dependence(self, system: Installation, pod: Pod) -> str:
+        """Which failure made the liveness check of a sound instance fail; empty when that is not why it restarted."""
+        told = [
+            str(one["message"])
+            for one in failed_checks(system.cluster, system.namespace, pod.uid, "liveness")
+            if last_told(one) >= self.since
+        ]
+        hit = dict.fromkeys(part for part, name, _ in self.before.values() if name in self.explained)
+        if not hit or not any("will be restarted" in one for one in told):  # as the machine says that this was why
+            return ""
+        answers = [one for one in told if "will be restarted" not in one]
+        # A check that was answered has said no. One that was not may have waited, or found an instance that hung.
+        refusals = [one for one in answers if not _UNANSWERED.search(one)]
+        doubt = "" if refusals else ", or the instance could not answer at all"
+        return f"its liveness check depends on the {' and '.join(hit)}{doubt}: {'; '.join((refusals or answers)[:1])}"
+
+
+def count_restarts(system: Installation) -> Restarts:
+    """The counts of all instances now."""
+    parts = {part: system.parts.pods(part) for part in system.profile.entries}
+    counts = {pod.uid: (part, pod.name, pod.restarts) for part, pods in parts.items() for pod in pods}
+    return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
+
+
+def none_unexpected() -> ComplaintMatcher[Sequence[str]]:
+    """Matches an empty list of unexpected restarts."""
+    return without_complaints("no restart that no fault explains", lambda found: found)

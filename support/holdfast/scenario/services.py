@@ -1,0 +1,196 @@
+"""The internal addresses: do they lead to the living parts they should, and does anybody listen there?"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.kube import Cluster, Json, NotFound
+from holdfast.observer.observer import Observer
+from holdfast.profiles import Profile
+from holdfast.scenario.workloads import Parts
+
+
+@dataclass(frozen=True, slots=True)
+class Arrival:
+    """Where somebody arrives who calls a Service: one of the instances behind one of its ports."""
+
+    service: str
+    port: int  # that is called
+    ip: str
+    target: int  # port of the instance
+
+
+@dataclass(frozen=True, slots=True)
+class Address:
+    """One Service beside the instances that it should lead to."""
+
+    name: str
+    exists: bool
+    ports: frozenset[int]
+    agreed_ports: frozenset[int]
+    leads_to: frozenset[str]
+    should_lead_to: frozenset[str]
+    part: str = ""  # the profile's word for who is behind it
+    arrivals: Sequence[Arrival] = ()  # of its agreed ports
+    strangers: Mapping[str, str] = field(default_factory=dict)  # address -> pod that no workload of the part owns
+    owner: str = ""  # the workload that the instances belong to, such as "Deployment orders"
+
+    def complaints(self) -> list[str]:
+        """Where it leads wrongly; empty when it leads to all living instances and to nobody else."""
+        if not self.exists:
+            return [f"the address {self.name} does not exist"]
+        found = []
+        if not self.agreed_ports <= self.ports:
+            found.append(f"{self.name} lacks the ports {sorted(self.agreed_ports - self.ports)}")
+        if not self.leads_to:
+            found.append(f"{self.name} leads nowhere")
+        elif lost := self.agreed_ports & self.ports - {one.port for one in self.arrivals}:
+            found.append(f"{self.name} leads from {sorted(lost)} to a port that no instance has")
+        found += self.intrusions()
+        if dead := self.leads_to - self.should_lead_to - self.strangers.keys():
+            found.append(f"{self.name} leads to {', '.join(sorted(dead))}, where no ready part of it is")
+        if left_out := self.should_lead_to - self.leads_to:
+            found.append(f"{self.name} does not lead to the ready {', '.join(sorted(left_out))}")
+        return found
+
+    def intrusions(self) -> list[str]:
+        """Pods that get a share of what is meant for the part because they carry its labels, such as those of a job."""
+        return [
+            f"the Service {self.name} also leads to pod {pod}, which does not belong to the {self.owner}"
+            for pod in self.strangers.values()
+        ]
+
+    def __str__(self) -> str:
+        return f"{self.name} -> {', '.join(sorted(self.leads_to)) or 'nowhere'}"
+
+
+@dataclass(frozen=True, slots=True)
+class _Agreed:
+    service: str
+    ports: frozenset[int]
+    part: str
+    role: str = ""  # for the database: only members with this role
+
+
+class Addresses:
+    """Reads the Services of the profile with their endpoints."""
+
+    def __init__(self, cluster: Cluster, profile: Profile, parts: Parts) -> None:
+        self._cluster, self._profile, self._parts = cluster, profile, parts
+        self._namespace = profile.cluster.namespace
+
+    def read(self) -> list[Address]:
+        """Every address of the profile."""
+        return [self._read(agreed) for agreed in self._agreed()]
+
+    def arrivals(self, service: str) -> list[Arrival]:
+        """Where each port of a Service leads. Raises NotFound."""
+        return _arrivals(self._cluster.get("services", service, self._namespace), self._slices(service))
+
+    def pods_behind(self, service: str) -> set[str]:
+        """The names of the pods to which a Service sends requests."""
+        return set(_behind(self._slices(service)).values()) - {""}
+
+    def in_front_of(self, part: str) -> list[str]:
+        """The Services that lead to a workload: those of the profile, else all that select one of its instances."""
+        if named := self._profile.entry(part).services:
+            return list(named)
+        labels = [pod.labels.items() for pod in self._parts.pods(part)]
+        selectors = {
+            body["metadata"]["name"]: (body["spec"].get("selector") or {}).items()
+            for body in self._cluster.list("services", self._namespace)
+        }
+        return [name for name, wanted in selectors.items() if wanted and any(wanted <= one for one in labels)]
+
+    def _agreed(self) -> list[_Agreed]:
+        return [
+            _Agreed(service, ports, name, self._role_behind(name, service))
+            for name, entry in self._profile.entries.items()
+            for service, ports in entry.services.items()
+        ]
+
+    def _role_behind(self, name: str, service: str) -> str:
+        database = self._profile.postgres.get(name)
+        if database is None or database.failover is None:
+            return ""
+        return database.failover.follower if service == database.followers else database.failover.leader
+
+    def _read(self, agreed: _Agreed) -> Address:
+        part, pods = self._profile.entry(agreed.part), self._parts.pods(agreed.part)
+        ready = [pod for pod in pods if pod.ready and not pod.leaving]
+        should = frozenset(pod.ip for pod in ready if self._has_role(pod.labels, agreed))
+        try:
+            service = self._cluster.get("services", agreed.service, self._namespace)
+        except NotFound:
+            return Address(agreed.service, False, frozenset(), agreed.ports, frozenset(), should)
+        ports = frozenset(int(port["port"]) for port in service["spec"].get("ports", []))
+        slices = self._slices(agreed.service)
+        behind = _behind(slices)
+        # One that leads to nobody else is not shared with strangers: it is wrong altogether.
+        shared = behind.keys() & should
+        own = {pod.name for pod in pods}
+        strangers = {ip: pod for ip, pod in behind.items() if shared and pod and pod not in own}
+        arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
+        owner, leads_to = f"{part.kind} {part.name}", frozenset(behind)
+        return Address(
+            agreed.service, True, ports, agreed.ports, leads_to, should, agreed.part, arrivals, strangers, owner
+        )
+
+    def _has_role(self, labels: Mapping[str, str], agreed: _Agreed) -> bool:
+        database = self._profile.postgres.get(agreed.part)
+        return not (database and database.failover) or labels.get(database.failover.role_label) == agreed.role
+
+    def _slices(self, service: str) -> list[Json]:
+        return self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")
+
+
+def _behind(slices: Iterable[Json]) -> dict[str, str]:
+    """Address -> pod, of everybody who is sent requests; the pod is empty where nobody tells it."""
+    entries = [entry for body in slices for entry in body.get("endpoints") or [] if _serves(entry)]
+    return {ip: entry.get("targetRef", {}).get("name", "") for entry in entries for ip in entry["addresses"]}
+
+
+def _arrivals(service: Json, slices: Sequence[Json]) -> list[Arrival]:
+    return [
+        Arrival(service["metadata"]["name"], port, ip, target)
+        for body in slices
+        for port, target in _targets(service["spec"], body).items()
+        for ip in _behind([body])
+    ]
+
+
+def _targets(spec: Json, body: Json) -> dict[int, int]:
+    """Port of a Service -> that of the instances in one of its slices; without those that no instance has."""
+    called = {one.get("name") or "": int(one["port"]) for one in spec.get("ports") or []}
+    if spec.get("clusterIP") == "None":  # the name leads to the instances themselves: the port stays the same
+        return {port: port for port in called.values()}
+    targets = {one.get("name") or "": one.get("port") for one in body.get("ports") or []}
+    return {port: int(targets[name]) for name, port in called.items() if targets.get(name)}
+
+
+def _serves(entry: Json) -> bool:
+    return entry.get("conditions", {}).get("ready") is not False  # absent means ready
+
+
+def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
+    """Matches when every address exists and leads to exactly the ready parts behind it."""
+
+    def complaints(addresses: Sequence[Address]) -> list[str]:
+        if not addresses:
+            return ["no address was looked at"]
+        return [text for address in addresses for text in address.complaints()]
+
+    return without_complaints("every address leads to exactly the ready parts behind it", complaints)
+
+
+def unheard(observer: Observer, arrivals: Iterable[Arrival]) -> list[str]:
+    """Which of these Services lead to a port where nobody listens."""
+    called = list(arrivals)
+    refused = observer.refusing({(one.ip, one.target) for one in called})
+    found: dict[str, set[str]] = {}
+    for one in called:
+        if (one.ip, one.target) in refused:
+            found.setdefault(f"{one.service} leads to port {one.target}, where nobody listens", set()).add(one.ip)
+    return [f"{words}: {', '.join(sorted(ips))}" for words, ips in found.items()]

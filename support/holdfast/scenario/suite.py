@@ -1,0 +1,125 @@
+"""What a run has, made once and never changed: settings, profile, cluster, platform, limits, and the observer."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Generic, Protocol, TypeVar
+
+from holdfast.base.limits import Limits
+from holdfast.base.settings import Settings
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clusters.base import ClusterProvider
+from holdfast.faults.base import FaultRunner
+from holdfast.kube import ApiError, Cluster
+from holdfast.observer.observer import Observer
+from holdfast.profiles import Profile
+
+T = TypeVar("T")
+
+
+class Component(Protocol):
+    """Something that the system consists of, such as its database, which knows whether it is whole."""
+
+    name: str  # as the profile calls it
+
+    def problems(self, deadline: Deadline) -> list[str]:
+        """What is wrong now; empty when it is whole."""
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """Which of it forbids to break anything now. What is only set wrongly does not: the promises judge that."""
+
+
+class FaultSession(Protocol):
+    """Where faults are injected, for as long as the run has the cluster to itself."""
+
+    @property
+    def runner(self) -> FaultRunner:
+        """Injects and ends."""
+
+    def demand_life(self) -> None:
+        """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
+
+    def release(self) -> None:
+        """Gives the cluster free for other runs."""
+
+
+class Lazy(Generic[T]):
+    """Something that is made when somebody first asks for it: many scenarios never do.
+
+    What could not be made is not tried again, because a run would wait for it in each of its scenarios; only a call to
+    the cluster that failed may go well the next time.
+    """
+
+    def __init__(self, make: Callable[[], T]) -> None:
+        self._make = make
+        self._lock = threading.Lock()
+        self._made: T | None = None
+        self._failed: Exception | None = None
+
+    @property
+    def made(self) -> T | None:
+        """What was made, None while nobody has asked."""
+        return self._made
+
+    def __call__(self) -> T:
+        with self._lock:
+            if self._failed is not None:
+                raise self._failed
+            if self._made is None:
+                self._made = self._try()
+            return self._made
+
+    def _try(self) -> T:
+        try:
+            return self._make()
+        except ApiError:
+            raise
+        except Exception as error:
+            self._failed = error
+            raise
+        except BaseException:  # Ctrl-C: the clean-ups that follow must not wait for it anew
+            self._failed = Unknown("The run was stopped before this was ready.")
+            raise
+
+
+class Once:
+    """Remembers what was done, for what a run does only once although every scenario could."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._done: set[str] = set()
+
+    def first(self, what: str) -> bool:
+        """Whether nobody has asked this before; of several who ask at the same time one is the first."""
+        with self._lock:
+            new = what not in self._done
+            self._done.add(what)
+            return new
+
+
+@dataclass(frozen=True, slots=True)
+class Suite:
+    """The run's own."""
+
+    settings: Settings
+    profile: Profile
+    cluster: Cluster
+    platform: ClusterProvider
+    limits: Limits
+    observer: Lazy[Observer]  # installed in the cluster when it is first used
+    faults: Lazy[FaultSession]  # takes the cluster for this run when it is first used
+    once: Once = field(default_factory=Once)
+    # Entry of the profile, or "" -> how it was set up when the first scenario about it began.
+    set_up: dict[str, str] = field(default_factory=dict)
+
+    def demand_life(self) -> None:
+        """See FaultSession: what is seen from then on tells nothing."""
+        if self.faults.made:
+            self.faults.made.demand_life()
+
+    @property
+    def run(self) -> str:
+        """The name of this run, in everything that it creates."""
+        return self.settings.run

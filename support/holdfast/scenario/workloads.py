@@ -1,0 +1,294 @@
+"""Workloads: how many instances there should be, how many are ready, and what is wrong with the others."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import TYPE_CHECKING
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline
+from holdfast.faults import history
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.scripts import Processes
+from holdfast.faults.sizes import InstancesStopped
+from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube.workloads import instances, not_started, replica_sets, restarted_again
+from holdfast.profiles import Profile, model
+from holdfast.scenario import grpc_health
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Installation
+
+
+@dataclass(frozen=True, slots=True)
+class Pod:
+    """One living instance, as Kubernetes tells of it."""
+
+    name: str
+    uid: str
+    ip: str
+    node: str
+    ready: bool
+    revision: str  # hash of the template it was made from
+    labels: Mapping[str, str]
+    restarts: int
+    leaving: bool
+    trouble: str  # why it does not run, or not for long; empty when it does
+    last_end: str = ""  # how its container ended before the last restart, empty when it never did
+    ready_since: str = ""  # as Kubernetes writes a time; empty when it is not ready
+
+    def __str__(self) -> str:
+        return f"{self.name} ({'ready' if self.ready else self.trouble or 'not ready'})"
+
+
+def read_pod(body: Json) -> Pod:
+    """An instance from the object that Kubernetes shows."""
+    metadata, status = body["metadata"], body.get("status", {})
+    labels = metadata.get("labels", {})
+    ready = [entry for entry in status.get("conditions", []) if (entry["type"], entry["status"]) == ("Ready", "True")]
+    return Pod(
+        name=metadata["name"],
+        uid=metadata["uid"],
+        ip=status.get("podIP", ""),
+        node=body.get("spec", {}).get("nodeName", ""),
+        ready=bool(ready),
+        revision=labels.get("pod-template-hash") or labels.get("controller-revision-hash", ""),
+        labels=labels,
+        restarts=sum(int(entry.get("restartCount", 0)) for entry in _lasting(body)),
+        leaving="deletionTimestamp" in metadata,
+        trouble=not_started(status),
+        last_end=_last_end(body),
+        ready_since=str(ready[0].get("lastTransitionTime", "")) if ready else "",
+    )
+
+
+def _lasting(body: Json) -> list[Json]:
+    """The status of each container that runs as long as its pod; sidecars may be listed among the init containers."""
+    status, early = body.get("status", {}), body.get("spec", {}).get("initContainers", [])
+    sidecars = {one["name"] for one in early if one.get("restartPolicy") == "Always"}
+    beside = [entry for entry in status.get("initContainerStatuses", []) if entry["name"] in sidecars]
+    return [*status.get("containerStatuses", []), *beside]
+
+
+def _last_end(body: Json) -> str:
+    for entry in _lasting(body):
+        ended = entry.get("lastState", {}).get("terminated")
+        if ended:
+            words = f"{ended.get('reason', 'ended')}, exit code {ended.get('exitCode', 'unknown')}"
+            return f"{words}, at {ended['finishedAt']}" if ended.get("finishedAt") else words
+    return ""
+
+
+@dataclass(frozen=True, slots=True)
+class PartState:
+    """One part of the profile beside what is there of it."""
+
+    word: str  # the profile's word for it, such as "scheduler"
+    name: str  # the workload's name
+    exists: bool
+    wanted: int  # what the profile promises, or what the autoscaler asks for within its bounds
+    desired: int  # what the workload itself is set to
+    exact: bool  # whether more than `wanted` is wrong, too
+    revision: str  # hash of the present template; empty when it cannot be told
+    pods: Sequence[Pod]
+    changed: datetime | None  # when the workload last made progress
+
+    @property
+    def ready(self) -> list[Pod]:
+        """Instances that are ready, of the present revision, and not about to leave."""
+        return [pod for pod in self.living if pod.ready and pod.revision == (self.revision or pod.revision)]
+
+    @property
+    def living(self) -> list[Pod]:
+        """Instances that are not about to leave."""
+        return [pod for pod in self.pods if not pod.leaving]
+
+    @property
+    def title(self) -> str:
+        """Its name, with the profile's word for it before it where the name does not say it already."""
+        return self.name if self.word in self.name else f"{self.word} {self.name}"
+
+    def complaints(self) -> list[str]:
+        """What is wrong; empty when the part is complete."""
+        title = self.title
+        if not self.exists:
+            return [f"{title} is missing"]
+        found = []
+        if len(self.ready) < self.wanted:
+            found.append(f"{title} has {len(self.ready)} of {self.wanted} instances")
+        elif self.exact and len(self.living) > self.wanted:
+            found.append(f"{title} has {len(self.living)} instances instead of {self.wanted}")
+        elif len(self.ready) < self.desired:
+            found.append(f"{title} has {len(self.ready)} of the {self.desired} instances it is set to")
+        old = [pod.name for pod in self.living if self.revision and pod.revision != self.revision]
+        found += [f"{title}: {', '.join(old)} of an older revision"] if old else []
+        return found + [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]
+
+    def __str__(self) -> str:
+        return f"{self.name} {len(self.ready)}/{self.wanted}"
+
+
+class Parts:
+    """Reads the parts of the profile from the cluster."""
+
+    def __init__(self, cluster: Cluster, profile: Profile) -> None:
+        self._cluster, self._profile = cluster, profile
+        self.namespace = profile.cluster.namespace
+
+    def bodies(self, word: str) -> list[Json]:
+        """The instances of a part as Kubernetes shows them; those on their way out included."""
+        return instances(self._cluster, self.namespace, self._profile.entry(word))
+
+    def pods(self, word: str) -> list[Pod]:
+        """The instances of a part; those on their way out included."""
+        return [self._read(body) for body in self.bodies(word)]
+
+    def ready_pods(self, word: str) -> list[Pod]:
+        """The instances of a part that are ready and stay."""
+        return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
+
+    def state(self, word: str) -> PartState:
+        """A part as it stands."""
+        part = self._profile.entry(word)
+        try:
+            workload = self._cluster.get(f"{part.kind.lower()}s", part.name, self.namespace)
+        except NotFound:
+            return PartState(word, part.name, False, 1, 0, False, "", (), None)
+        desired = int(workload["spec"].get("replicas", workload["spec"].get("instances", 1)))  # as operators say it
+        wanted, exact = self._wanted(part, desired)
+        revision = self._revision(part, workload)
+        return PartState(
+            word, part.name, True, wanted, desired, exact, revision, self.pods(word), _last_progress(workload)
+        )
+
+    def states(self) -> list[PartState]:
+        """All parts of the profile."""
+        return [self.state(word) for word in self._profile.entries]
+
+    def _read(self, body: Json) -> Pod:
+        """An instance whose containers are started again and again is in trouble also while they run."""
+        pod = read_pod(body)
+        restarted = [one for one in restarted_again(body.get("status", {})) if self._cluster.now() < one.until]
+        faults = history.spans(self._cluster) if restarted else ()
+        again = [one for one in restarted if not any(span.covers(one.ended) for span in faults)]
+        told = ", ".join(f"{one.container} ({one.why})" for one in again)
+        return replace(pod, trouble=pod.trouble or f"restarts again and again: {told}") if again else pod
+
+    def _wanted(self, part: model.Workload, desired: int) -> tuple[int, bool]:
+        if part.autoscaler:
+            return min(max(desired, part.autoscaler.min), part.autoscaler.max), True
+        exact = isinstance(part.replicas, int)
+        return part.least if exact else max(part.least, desired), exact
+
+    def _revision(self, part: model.Workload, workload: Json) -> str:
+        if part.kind != "Deployment":
+            return str(workload.get("status", {}).get("updateRevision", ""))
+        newest = max(replica_sets(self._cluster, self.namespace, part), key=_revision_number, default=None)
+        return str(newest["metadata"]["labels"].get("pod-template-hash", "")) if newest else ""
+
+
+def _revision_number(body: Json) -> int:
+    return int(body["metadata"].get("annotations", {}).get("deployment.kubernetes.io/revision", 0))
+
+
+def _last_progress(workload: Json) -> datetime | None:
+    times = [workload["metadata"]["creationTimestamp"]]
+    for condition in workload.get("status", {}).get("conditions", []):
+        if condition["type"] == "Progressing":  # the time of the last rollout, not of the last change of a number
+            times.append(condition.get("lastUpdateTime", times[0]))
+    return max(datetime.fromisoformat(text) for text in times)
+
+
+def since_delivery(states: Sequence[PartState], now: datetime) -> float:
+    """Seconds since the last rollout of any part."""
+    changes = [state.changed for state in states if state.changed]
+    return (now - max(changes)).total_seconds() if changes else float("inf")
+
+
+def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
+    """Matches when every part is there in its number, ready and of the present revision; an empty list never is."""
+
+    def complaints(states: Sequence[PartState]) -> list[str]:
+        if not states:
+            return ["no part at all was found"]
+        return [text for state in states for text in state.complaints()]
+
+    return without_complaints("every part present in the agreed number and ready", complaints)
+
+
+class Workload:
+    """One entry of the profile: whether it is complete, whether an instance answers, and how one is hit by a fault."""
+
+    processes: Sequence[Processes] = (Processes.APPLICATION,)  # which do its work, and end or stop in a fault
+
+    def __init__(self, system: Installation, name: str) -> None:
+        self.system, self.name = system, name
+        self.entry = system.profile.entry(name)
+
+    def pods(self) -> list[Pod]:
+        """Its instances; those on their way out included."""
+        return self.system.parts.pods(self.name)
+
+    def ready_pods(self) -> list[Pod]:
+        """Its instances that are ready and stay."""
+        return self.system.parts.ready_pods(self.name)
+
+    def problems(self, deadline: Deadline) -> list[str]:
+        """See Component: all its instances are there, and none is about to leave."""
+        del deadline  # the cluster answers at once
+        state = self.system.parts.state(self.name)
+        return [*state.complaints(), *(f"{pod.name} is leaving still" for pod in state.pods if pod.leaving)]
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """See Component. Instances may come and go at any time."""
+        del deadline
+        return []
+
+    def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """What is wrong with the answer at this address; empty when it is good or there is none.
+
+        `port`: where a caller arrives, if that is not known to be the instance's own.
+        """
+        if self.entry.grpc and port != self.entry.port:
+            place, port = f"{ip}:{port or self.entry.grpc}", 0
+            if wrong := grpc_health.trouble(self.system.observer, place, within):
+                return wrong
+        if not self.entry.health:
+            return ""
+        # A proxy's own page is for nobody in particular; under the site's name it would be the application's.
+        hosts = [site.host for site in self.system.profile.web.values() if site.workloads[-1:] == [self.name]]
+        headers = {"Host": hosts[0]} if hosts else {}
+        url = f"http://{ip}:{port or self.entry.port}{self.entry.health}"
+        came = self.system.observer.ask_http(url, headers=headers, within=within)
+        return "" if came.status == 200 else f"answers {came.status or came.error}"
+
+    def place(self, pod: Pod) -> Place:
+        """Where the work of an instance is done."""
+        return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
+
+    def lost(self, pod: Pod, loss: str = "deleted gently") -> Fault:
+        """An instance is lost: "deleted gently"; "killed" and restarted in its pod; or killed and "deleted"."""
+        if loss in ("killed", "crashed"):
+            return ProcessesKilled(self.place(pod), self.processes)
+        if loss == "deleted gently":
+            return PodDeleted(self.system.namespace, pod.name)
+        return PodsKilled(self.system.namespace, [pod.name])
+
+    def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
+        """These instances are taken away, so that so many are left; after so many seconds it gets new ones."""
+        names, kind = [pod.name for pod in pods], f"{self.entry.kind.lower()}s"
+        return InstancesStopped(self.system.namespace, kind, self.entry.name, names, seconds, left)
+
+    def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
+        """Instances stop without ending, and go on by themselves after so many seconds."""
+        return ProcessesFrozen([self.place(pod) for pod in pods], self.processes, seconds)
+
+
+def all_pods(system: Installation) -> list[Pod]:
+    """The instances of everything that the profile names."""
+    return [pod for name in system.profile.entries for pod in system.parts.pods(name)]

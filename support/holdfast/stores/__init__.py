@@ -1,0 +1,1 @@
+"""Databases and caches. Each folder with a `kind.py` is one technology."""

@@ -1,0 +1,134 @@
+"""Tells a server that is down from one that runs and does not let the suite in: only the first breaks a promise."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Literal
+
+from holdfast.base.waiting import AccessDenied
+from holdfast.kube import ApiError, Json
+from holdfast.kube.selectors import selects
+from holdfast.observer.install import NAMESPACE
+from holdfast.observer.run import ObserverError
+from holdfast.scenario.workloads import Pod, Workload
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Installation
+
+_CONNECT_S = 1.5  # seconds for a TCP handshake, with one retransmission
+# What clients say when the peer accepts a connection and closes it, or answers in another protocol.
+_CUT = ("reset", "was cut", "closed", "broken pipe", "no redis answer", "not http", "ended")
+_MESH = f"If a service mesh demands mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
+
+Way = Literal["dropped", "refused", "cut", "open"]
+
+
+def shut_out(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
+    """The error for an entry of the profile, with its cause and its remedy."""
+    lines = (f'The suite cannot get into "{name}", so nothing is known of it.', f"Seen:      {seen}")
+    return AccessDenied("\n".join((*lines, f"Remedy:    {remedy}")), certain=certain)
+
+
+@dataclass(slots=True)
+class Access:
+    """One port of a workload's pods, during one scenario."""
+
+    workload: Workload
+    port: int
+    key: str  # of the profile, which names the port
+    plain: str  # the remedy if the port wants TLS; empty where the suite speaks it
+    ports: Collection[int] = ()  # the other ports that the suite needs in these pods
+    proven: bool = False  # every pod has answered once: whatever fails later is the platform's doing
+
+    def judge(
+        self, pods: Sequence[Pod], errors: Mapping[str, str], *, down: Collection[str] = (), running: bool = False
+    ) -> None:
+        """Raises AccessDenied if a pod that Kubernetes calls ready keeps the suite out. `errors`: by name of the pod.
+
+        `down`: pods that their peers miss, too. `running`: the pods have answered on another port.
+        """
+        self.proven = self.proven or (bool(pods) and not errors)
+        doubtful = [pod for pod in pods if pod.name in errors and pod.ready and pod.ip and pod.name not in down]
+        if self.proven or not doubtful:
+            return
+        everywhere = len(errors) == len(pods)
+        for pod, way in zip(doubtful, self._ways(doubtful, errors), strict=True):
+            if found := self._cause(pod, way, everywhere=everywhere, running=running):
+                seen = f"{pod.name} is ready, but port {self.port} {found[0]} ({errors[pod.name]})"
+                raise shut_out(self.workload.name, seen, found[1], certain=False)
+
+    @property
+    def _system(self) -> Installation:
+        return self.workload.system
+
+    def _ways(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> list[Way]:
+        """How far a connection gets. The kernel completes the handshake for a process that hangs."""
+        questions = [{"kind": "tcp", "host": pod.ip, "port": self.port} for pod in pods]
+        ways: list[Way] = []
+        for pod, answer in zip(pods, self._system.observer.ask_several(questions, len(pods), _CONNECT_S), strict=True):
+            if answer["error"]:
+                ways.append("refused" if answer["refused"] else "dropped")
+            else:
+                ways.append("cut" if any(word in errors[pod.name].lower() for word in _CUT) else "open")
+        return ways
+
+    def _cause(self, pod: Pod, way: Way, *, everywhere: bool, running: bool) -> tuple[str, str] | None:
+        """What the port does, and the remedy; None when the server itself is in trouble."""
+        if way == "cut":
+            return "closes the connection, as one that wants TLS does", f"{self.plain} {_MESH}".strip()
+        if way == "dropped" and (everywhere or self._node_answers(pod.node)):
+            return f"cannot be reached from the namespace {NAMESPACE}", self._let_in(pod)
+        # Some network plug-ins reject what a policy forbids, which looks like a port without a listener.
+        if way == "refused" and everywhere and (running or self._policies(pod) or self._serves_elsewhere(pod)):
+            listen = f"Name the port on which it listens at the pod's address (key `{self.key}`)."
+            return "refuses connections in every pod", " ".join(filter(None, (listen, self.plain, self._let_in(pod))))
+        return None
+
+    def _node_answers(self, node: str) -> bool:
+        """Pods of a lost node stay ready for most of a minute."""
+        observer = self._system.observer
+        try:
+            if node in observer.nodes():
+                observer.ask_dns("localhost", within=_CONNECT_S, node=node)
+        except ObserverError:
+            return False
+        return True
+
+    def _serves_elsewhere(self, pod: Pod) -> bool:
+        """Whether its container passes a readiness probe, or declares only other ports."""
+        bodies = [one for one in self._system.parts.bodies(self.workload.name) if one["metadata"]["name"] == pod.name]
+        containers = [one for body in bodies for one in body["spec"].get("containers", [])]
+        own = [one for one in containers if one["name"] == self.workload.entry.container] or containers
+        declared = {port["containerPort"] for one in own for port in one.get("ports", [])}
+        return any("readinessProbe" in one for one in own) or bool(declared and self.port not in declared)
+
+    def _policies(self, pod: Pod) -> list[Json]:
+        """The NetworkPolicies that isolate a pod for ingress."""
+        try:
+            policies = self._system.cluster.list("networkpolicies", self._system.namespace)
+        except ApiError:
+            return []
+        return [
+            one
+            for one in policies
+            if "Ingress" in one["spec"].get("policyTypes", ["Ingress"])
+            and selects(one["spec"].get("podSelector") or {}, pod.labels)
+        ]
+
+    def _let_in(self, pod: Pod) -> str:
+        """A new policy selects only pods that are isolated already: it would shut everybody else out of others."""
+        sender = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}}}
+        rule = {"from": [sender], "ports": [{"port": port} for port in sorted({self.port, *self.ports})]}
+        policies = self._policies(pod)
+        if not policies:
+            return f"If a network policy or a firewall guards these pods, add this ingress rule: {json.dumps(rule)}"
+        policy = {
+            "apiVersion": "networking.k8s.io/v1",
+            "kind": "NetworkPolicy",
+            "metadata": {"name": f"holdfast-to-{self.port}", "namespace": self._system.namespace},
+            "spec": {"podSelector": policies[0]["spec"].get("podSelector") or {}, "ingress": [rule]},
+        }
+        isolating = f"The NetworkPolicy {policies[0]['metadata']['name']} isolates it."
+        return f"{isolating} To let the suite in: echo '{json.dumps(policy)}' | kubectl apply -f -"

@@ -1,0 +1,108 @@
+"""Who leads a store of several servers, whether the others copy it, and what would be lost with it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import Protocol
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.scenario.world import World
+
+_LOOK_S = 10.0  # seconds for one look at all servers
+_NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
+
+
+@dataclass(frozen=True, slots=True)
+class Leadership:
+    """What all servers and their records tell at one moment."""
+
+    seen: str
+    disputes: Sequence[str]  # why it is not certain that exactly one leads
+    copies: int  # the other servers
+    gaps: Sequence[str]  # what keeps them from being copies of the leader
+
+    def __str__(self) -> str:
+        return self.seen
+
+
+class Replicated(Protocol):
+    """A store that has a leader."""
+
+    name: str
+    labelled: bool  # whether labels tell who leads: where two programs set them in turn, one look is not enough
+
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """Everybody asked anew."""
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """Why not every other server copies the leader now; how it copies is a setting."""
+
+    def risks(self, deadline: Deadline) -> list[str]:
+        """The settings by which something could be lost with the leader that was confirmed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Leader:
+    """The store whose leader was looked up: who has just changed is looked at again."""
+
+    store: Replicated
+
+
+def has_one_leader() -> ComplaintMatcher[Leadership]:
+    """Matches when everybody names the same leader, and only that one takes itself for it."""
+    return without_complaints("one leader that everybody names", lambda seen: seen.disputes)
+
+
+def demand_one_leader(world: World, store: Replicated) -> None:
+    """Raises AssertionError unless everybody soon names the same leader, and goes on doing so where labels tell it."""
+    limits = world.suite.limits
+    lasting = limits.steady if store.labelled else 0.0
+
+    def pause(deadline: Deadline) -> None:
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
+
+    reason = "It is not certain who leads"
+    world.eventually(store.leadership, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
+
+
+def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
+    """Matches when there are so many copies, each follows the leader, and none of them is behind."""
+
+    def complaints(seen: Leadership) -> list[str]:
+        return [*([] if seen.copies == number else [f"{seen.copies} copies instead of {number}"]), *seen.gaps]
+
+    return without_complaints(f"{number} copies that follow the leader", complaints)
+
+
+def all_follow() -> ComplaintMatcher[Sequence[str]]:
+    """Matches when nothing keeps any other server from being a copy of the leader."""
+    return without_complaints("every other server a copy of the leader", lambda unsettled: unsettled)
+
+
+def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
+    """Matches when no setting puts confirmed data at risk."""
+    return without_complaints("nothing confirmed that the leader alone has", lambda risks: risks)
+
+
+def nothing_stopped(world: World) -> str:
+    """What a refusal has spared, in words that hold also after an earlier fault of the scenario."""
+    from holdfast.scenario.fault_injection import Injector  # here: it imports the stores, which import this module
+
+    made = world.things.find(Injector)
+    return "nothing more was stopped after the earlier fault" if made and made.struck else "nothing was stopped"
+
+
+def refuse_loss(world: World, store: Replicated, more: Callable[[], Sequence[str]] = tuple) -> None:
+    """Raises Refusal when confirmed data could go with the leader, or for `more` reasons, unless that is allowed."""
+    if world.installation.profile.allow.data_loss:
+        return
+    if risks := [*more(), *store.risks(Deadline(_LOOK_S))]:
+        raise Refusal(
+            f"Confirmed data could be lost with the leader of the {store.name}: {'; '.join(risks)}.",
+            f"{nothing_stopped(world).capitalize()}. "
+            'Where the data is for tests only, say so in the profile: allow: {data_loss: "..."}',
+            ExitCode.UNSAFE_TARGET,
+        )

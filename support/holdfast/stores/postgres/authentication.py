@@ -1,0 +1,45 @@
+"""Why a PostgreSQL that runs turns the suite's account away, and what mends that."""
+
+from __future__ import annotations
+
+import re
+
+from holdfast.base.waiting import AccessDenied
+from holdfast.clients.sql import QuestionFailed
+from holdfast.profiles import model
+from holdfast.stores.access import shut_out
+
+FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
+MONITOR = "GRANT pg_monitor TO {user};"
+# libpq gives no SQLSTATE for a connection that fails. The first that fits counts.
+_REMEDIES = {
+    r"password authentication failed|no password supplied|SASL authentication failed": (
+        "Put the password of {user} into the Secret {secret}, or correct `account.secret` and `account.user`."
+    ),
+    r"role .* does not exist|no such user": "CREATE ROLE {user} LOGIN PASSWORD '...'; or correct `account.user`.",
+    r"not permitted to log in": "ALTER ROLE {user} LOGIN;",
+    r"too many connections for role": "ALTER ROLE {user} CONNECTION LIMIT -1;",
+    r"database .* does not exist|no such database": (
+        "CREATE DATABASE {database} OWNER {user}; or correct `account.database`."
+    ),
+    r"permission denied for database": "GRANT CONNECT ON DATABASE {database} TO {user};",
+    r"pg_hba\.conf|certificate|authentication (failed|method)": (
+        "Put this line at the top of pg_hba.conf: host {database} {user} <the pods' CIDR> scram-sha-256"
+    ),
+}
+
+
+def turned_away(name: str, who: str, account: model.Account, error: QuestionFailed) -> AccessDenied | None:
+    """The error to raise if a server has refused the account; None if it has failed for another reason."""
+    fitting = (remedy for words, remedy in _REMEDIES.items() if re.search(words, error.error))
+    remedy = MONITOR if error.sqlstate == FORBIDDEN else next(fitting, "")
+    return shut_out(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
+
+
+def filled(remedy: str, account: model.Account) -> str:
+    """A remedy with the names of an account, as SQL needs them."""
+    return remedy.format(user=_name(account.user), database=_name(account.database), secret=account.secret)
+
+
+def _name(word: str) -> str:
+    return word if re.fullmatch(r"[a-z_][a-z0-9_]*", word) else '"' + word.replace('"', '""') + '"'

@@ -1,0 +1,55 @@
+"""The backups of a database as the cluster tells of them, beside what was agreed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import ClassVar
+
+from holdfast.base.waiting import Unknown
+from holdfast.kube import NotFound
+from holdfast.scenario.inspection_results import Agreement
+from holdfast.scenario.installation import Installation
+
+
+@dataclass(frozen=True, slots=True)
+class LatestBackup(Agreement):
+    """When the last good backup was finished."""
+
+    broken: ClassVar[str] = "There is no backup as fresh as agreed"
+    cronjob: str
+    age: timedelta | None  # None: there has never been one
+    agreed: timedelta
+    missing: bool = False
+
+    def differences(self) -> Sequence[str]:
+        """See Agreement."""
+        if self.missing:
+            return [f"the CronJob {self.cronjob} is missing"]
+        if self.age is None:
+            return [f"{self.cronjob} has never succeeded"]
+        return [] if self.age <= self.agreed else [f"the latest backup is {_hours(self.age)} old: {self}"]
+
+    def __str__(self) -> str:
+        last = "never" if self.age is None else f"{_hours(self.age)} ago"
+        return f"{self.cronjob} has succeeded {last}, agreed are {_hours(self.agreed)}"
+
+
+def read_latest(system: Installation) -> LatestBackup:
+    """Raises Unknown when the profile does not say who makes backups."""
+    backup = system.database.entry.backup
+    if backup is None:
+        raise Unknown(f"the profile does not say who makes backups of the {system.database.name} (key `backup`)")
+    agreed = timedelta(hours=backup.at_most_hours)
+    try:
+        status = system.cluster.get("cronjobs", backup.cronjob, system.namespace).get("status", {})
+    except NotFound:
+        return LatestBackup(backup.cronjob, None, agreed, missing=True)
+    last = status.get("lastSuccessfulTime")
+    age = system.cluster.now() - datetime.fromisoformat(last) if last else None
+    return LatestBackup(backup.cronjob, age, agreed)
+
+
+def _hours(span: timedelta) -> str:
+    return f"{span.total_seconds() / 3600:.0f} hours"  # seconds of an hour

@@ -1,0 +1,302 @@
+"""A PostgreSQL cluster seen from every side at once: who leads, according to whom."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clients.sql import Account, QuestionFailed, Row, SqlClient
+from holdfast.faults.scripts import DATABASE_MEMBER, SERVER_ALONE
+from holdfast.profiles import model
+from holdfast.scenario.workloads import Pod, Workload
+from holdfast.stores.access import Access, shut_out
+from holdfast.stores.leaders import Leadership
+from holdfast.stores.postgres import authentication, durability
+from holdfast.stores.postgres.manager import Manager
+from holdfast.stores.postgres.managers.cnpg import CloudNativePG
+from holdfast.stores.postgres.managers.patroni import Patroni
+from holdfast.stores.postgres.settings import is_synchronous
+from holdfast.stores.postgres.table import OwnTable, table_in
+from holdfast.stores.postgres.view import (
+    ClusterView,
+    Member,
+    agrees_on_one_leader,
+    asynchrony_in,
+    disputes_in,
+    follow_one_leader,
+    gaps_in,
+    synchronous_in,
+)
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Installation
+
+__all__ = ["ClusterView", "Member", "Postgres", "agrees_on_one_leader", "follow_one_leader"]
+
+_ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
+
+_REPLICATION = """
+SELECT application_name AS name, state, sync_state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)::bigint AS lag
+FROM pg_stat_replication
+"""
+# A copy that does not stream tells the timeline of its last checkpoint.
+_OWN_VIEW = """
+SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver,
+  CASE WHEN pg_is_in_recovery()
+    THEN coalesce((SELECT received_tli FROM pg_stat_wal_receiver), (SELECT timeline_id FROM pg_control_checkpoint()))
+    ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int
+  END AS timeline
+"""
+
+
+class Postgres(Workload):
+    """One PostgreSQL of the profile, as its members, its supervisor's records and its Services tell of it."""
+
+    entry: model.Postgres
+    labelled = True  # see Led
+
+    def __init__(self, system: Installation, name: str) -> None:
+        super().__init__(system, name)
+        self.processes = DATABASE_MEMBER if self.entry.patroni else SERVER_ALONE
+        self._access = Access(
+            self, self.entry.port, "port", "", [self.entry.patroni.port] if self.entry.patroni else []
+        )
+
+    @property
+    def _reader(self) -> model.Account:
+        return self.system.reader or self.entry.account
+
+    @cached_property
+    def sql(self) -> SqlClient:
+        """Reads any member."""
+        return self._sql_as(self._reader)
+
+    @cached_property
+    def own_sql(self) -> SqlClient:
+        """Writes to the suite's own table, and to nothing else."""
+        return self._sql_as(self.entry.account)
+
+    @property
+    def own_table(self) -> OwnTable:
+        """The suite's own table, at the leader."""
+        return OwnTable(self.own_sql, self.leader_address, self.entry.account.table_schema)
+
+    @property
+    def table(self) -> str:
+        """Its name, as statements have it."""
+        return table_in(self.entry.account.table_schema)
+
+    @cached_property
+    def manager(self) -> Manager:
+        """Who fails it over. Raises Unknown when the profile does not say."""
+        if self.entry.cnpg:
+            return CloudNativePG(self)
+        if self.entry.patroni:
+            return Patroni(self, self.entry.patroni)
+        raise Unknown(f"the profile does not say what fails {self.name} over (key `patroni` or `cnpg`)")
+
+    @property
+    def roles(self) -> model.Roles:
+        """How its members are labelled. Raises Unknown when nobody fails it over."""
+        if self.entry.failover is None:
+            raise Unknown(f"nobody fails {self.name} over, so its members have no roles")
+        return self.entry.failover
+
+    @property
+    def leader_address(self) -> str:
+        """The name under which clients reach the leader, with its port where that is another one than the members'."""
+        service, ports = next(iter(self.entry.services.items()))
+        port = "" if self.entry.port in ports else f":{min(ports)}"
+        return f"{service}.{self.system.namespace}{port}"
+
+    def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """See Workload."""
+        sql = self._sql_as(self._reader, port)
+        try:
+            one = sql.value(ip, "SELECT 1 AS one", within=within)
+        except QuestionFailed as error:
+            self._demand_sign_in(ip, error)
+            return f"does not answer: {error.error}"
+        self._access.proven |= self.entry.least == 1
+        return "" if one == 1 else "answers nonsense"
+
+    def problems(self, deadline: Deadline) -> list[str]:
+        """See Component: one leader that everybody agrees on, and all others follow it, as they are set to."""
+        found = super().problems(deadline)
+        if self.entry.failover is None:
+            return found
+        view = self.view(deadline)
+        copied = [*asynchrony_in(view), *view.careless] if is_synchronous(view.settings) else []
+        return [*found, *disputes_in(view), *gaps_in(view, self.entry.least - 1), *copied]
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """See Component: who leads is not agreed, or a member does not follow. How it copies is a setting."""
+        settled = follow_one_leader(self.entry.least - 1)
+        return list(settled.complaints(self.view(deadline))) if self.entry.failover else []
+
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """See Led. A copy is synchronous, and no write is confirmed before that one has it."""
+        view = self.view(deadline)
+        gaps = [*gaps_in(view, self.entry.least - 1), *asynchrony_in(view), *view.careless]
+        return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps)
+
+    def risks(self, deadline: Deadline) -> list[str]:
+        """See Led. Every member's settings count, since each may lead next. Raises Unknown when they cannot be read."""
+        if self.entry.failover is None or self.entry.least == 1:
+            self.demand_access()
+            if not (pods := self.ready_pods()):
+                raise Unknown(f"no member of {self.name} is ready to tell its settings")
+            return self._losses(pods[0], [], replicated=False)
+        view = self.view(deadline)
+        if view.leader is None or view.leader.follows is None:
+            return [*asynchrony_in(view), *view.careless]
+        replicas = [member.pod for member in view.members if member.follows]
+        return self._losses(view.leader.pod, replicas, asynchrony_in(view))
+
+    def demand_access(self) -> None:
+        """Raises AccessDenied if a member keeps the suite out."""
+        pods = [pod for pod in self.pods() if not pod.leaving]
+        self._access.judge(pods, {pod.name: told for pod in pods if (told := self.silence(pod.ip, _ASK_S))})
+
+    def leader_record(self) -> tuple[str, str]:
+        """Who the leader record names, and the one address behind the leader Service; empty when there is none.
+
+        Where nothing fails it over, the only member leads.
+        """
+        if self.entry.failover is None:
+            pods = self.ready_pods()
+            return (pods[0].name, pods[0].ip) if len(pods) == 1 else ("", "")
+        named, behind = self._leading()
+        return named, behind[0] if len(behind) == 1 else ""
+
+    def leading_pod(self) -> Pod:
+        """The instance behind the leader address. Raises Unknown when there is none."""
+        address = self.leader_record()[1]
+        for pod in self.pods():
+            if pod.ip == address and not pod.leaving:
+                return pod
+        raise Unknown(f"no database member has the leader's address {address or '(none)'}")
+
+    def followers(self) -> list[Pod]:
+        """The ready members that do not have the leader's address."""
+        address = self.leader_record()[1]
+        return [pod for pod in self.ready_pods() if pod.ip != address]
+
+    def sync_follower(self) -> str:
+        """Who has each write before it is confirmed, several with commas; empty when nobody."""
+        return self._synchronous(lambda: self._replication(self.leader_record()[1]))
+
+    def view(self, deadline: Deadline) -> ClusterView:
+        """All sources, each asked anew, none longer than a few seconds."""
+        named, behind = self._leading()
+        address = behind[0] if len(behind) == 1 else ""
+        replication = self._replication(address)
+        return ClusterView(
+            members=self._members(deadline),
+            record_leader=named,
+            record_address=address,
+            sync_follower=self._synchronous(lambda: replication),
+            replication=replication,
+            settings=self.settings(),
+            leader_label=self.roles.leader,
+            careless=self._careless(address),
+            behind=behind,
+        )
+
+    def settings(self) -> Mapping[str, Any]:
+        """The live settings of the failover; empty when unreadable."""
+        return self.manager.settings()
+
+    def history(self) -> list[list[Any]]:
+        """The recorded changes of leadership: timeline, position, reason, time, new leader."""
+        return self.manager.history()
+
+    def _sql_as(self, kept: model.Account, port: int = 0, database: str = "") -> SqlClient:
+        account = Account(kept.user, self.system.secret(kept.secret), database or kept.database)
+        return SqlClient(self.system.observer, account, port or self.entry.port)
+
+    def _leading(self) -> tuple[str, list[str]]:
+        """Who the leader record names, and every address behind the Service for writes."""
+        service = next(iter(self.entry.services))
+        body = self.system.cluster.get("endpoints", service, self.system.namespace)
+        behind = [entry["ip"] for subset in body.get("subsets") or [] for entry in subset.get("addresses") or []]
+        return self.manager.leader(body), behind
+
+    def _synchronous(self, replication: Callable[[], Sequence[Row]]) -> str:
+        noted = self.manager.synchronous()
+        return ",".join(synchronous_in(replication())) if noted is None else noted
+
+    def _demand_sign_in(self, who: str, error: QuestionFailed) -> None:
+        """A member that forgets the account after all have accepted it has come back without its data."""
+        if not self._access.proven and (refused := authentication.turned_away(self.name, who, self._reader, error)):
+            raise refused from error
+
+    def _members(self, deadline: Deadline) -> list[Member]:
+        members = [self._member(pod, deadline) for pod in self.pods() if not pod.leaving]
+        if sum(member.follows is False for member in members) > 1:
+            return members  # two primaries are a broken promise, whoever else keeps the suite out
+        silent = {member.name: member.error for member in members if member.follows is None}
+        doubt = silent and not self._access.proven
+        self._access.judge([one.pod for one in members], silent, down=self.manager.stopped() if doubt else ())
+        answering = [member for member in members if member.name not in silent]
+        self.manager.demand_access(
+            [one.pod for one in answering], {one.name: one.error for one in answering if one.error}
+        )
+        return members
+
+    def _member(self, pod: Pod, deadline: Deadline) -> Member:
+        label = pod.labels.get(self.roles.role_label, "")
+        names, unsaid = self.manager.named_by(pod, deadline.left(at_most=_ASK_S) or _ASK_S)
+        try:
+            own = self.sql.ask(pod.ip, _OWN_VIEW, within=_ASK_S)[0]
+        except QuestionFailed as error:
+            self._demand_sign_in(pod.name, error)
+            return Member(pod, label, None, "", names, error=f"does not answer: {error.error}")
+        receiver, timeline = str(own["receiver"] or ""), int(own["timeline"] or 0)
+        return Member(pod, label, bool(own["follows"]), receiver, names, timeline, unsaid)
+
+    def _replication(self, address: str) -> list[Row]:
+        try:
+            rows = self.sql.ask(address, _REPLICATION, within=_ASK_S) if address else []
+        except QuestionFailed:
+            return []  # the view then shows a leader without followers
+        if any(row["state"] is None for row in rows):
+            seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
+            raise shut_out(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))
+        return rows
+
+    def _careless(self, address: str) -> list[str]:
+        try:
+            settings = durability.read_settings(self.sql, address) if address else []
+        except QuestionFailed as error:
+            return [f"how writes are confirmed cannot be read ({error.error})"]
+        return [risk for one in settings if (risk := one.risk())]
+
+    def _losses(
+        self, leader: Pod, replicas: Sequence[Pod], known: Sequence[str] = (), *, replicated: bool = True
+    ) -> list[str]:
+        """The known risks, and those of settings and tables. Raises AccessDenied if there is none but one may be hidden."""
+
+        def sql_in(database: str) -> SqlClient:
+            return self._sql_as(self._reader, database=database)
+
+        databases, settings = durability.databases_of(self.sql, leader.ip), list[durability.Setting]()
+        for pod in (leader, *replicas):
+            server = "the server" if pod is leader else f"the server {pod.name}, a replica"
+            for one in durability.read_settings(self.sql, pod.ip, server):
+                hidden = one.value is None
+                settings.append(durability.revealed(one, self.sql, pod.ip, map(sql_in, databases)) if hidden else one)
+        # Replicas repeat the settings of roles and databases.
+        risks = dict.fromkeys(risk for one in settings if (risk := one.risk(replicated=replicated)))
+        found = [*known, *risks, *durability.unlogged(sql_in, leader.ip, databases)]
+        if not found and any(one.value is None for one in settings):
+            seen = f"a synchronous_commit that is set for {self._reader.user} or its database hides the server's"
+            remedy = (
+                "ALTER ROLE {user} RESET synchronous_commit; "
+                "ALTER ROLE {user} IN DATABASE {database} RESET synchronous_commit; "
+                "or name a database without this setting (key `account.database`)."
+            )
+            raise shut_out(self.name, seen, authentication.filled(remedy, self._reader))
+        return found

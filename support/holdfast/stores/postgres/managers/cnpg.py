@@ -1,0 +1,139 @@
+"""CloudNativePG, an operator: what it notes on the object that describes a database, and what its settings allow."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from holdfast.faults.base import Fault
+from holdfast.faults.roles import OperatorAsked
+from holdfast.kube import Json, control_plane
+from holdfast.observer import recovery_budget
+from holdfast.observer.recovery_budget import RecoveryBudget
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres.settings import MODE, FailoverSettings, PodUsage
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Clients
+    from holdfast.stores.postgres.cluster import Postgres
+
+# What it does when nothing is set, in seconds.
+_LEASE_S, _RETRY_S = 15, 2
+
+
+@dataclass(frozen=True, slots=True)
+class OperatorSettings(FailoverSettings):
+    """A silent leader is lost when its machine has asked it in vain, and when its lease has run out."""
+
+    checks: float = 0.0  # seconds until it has been asked in vain
+    machine: float = 0.0  # seconds until Kubernetes calls a silent machine lost
+    delay: float = 0.0  # seconds for which the operator then waits for the leader
+
+    @property
+    def lease(self) -> float:
+        """See FailoverSettings."""
+        return self.ttl
+
+    def takeover(self) -> RecoveryBudget:
+        """See FailoverSettings."""
+        return self._after(("unanswered checks", self.checks))
+
+    def restart(self) -> RecoveryBudget:
+        """Another member leads: that the former leader has ended is noticed at once."""
+        return self._after()
+
+    def lost_node(self) -> RecoveryBudget:
+        """See FailoverSettings."""
+        return self._after(("loss of a machine noticed", self.machine))
+
+    def _after(self, *waits: tuple[str, float]) -> RecoveryBudget:
+        return recovery_budget.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
+
+    def blame(self, limit: float) -> list[str]:
+        """See FailoverSettings."""
+        cause = self.takeover().cause(limit)
+        return FailoverSettings.blame(self, limit) if self.paused else [cause] if cause else []
+
+    def lines(self) -> list[PodUsage]:
+        """See FailoverSettings."""
+        return [("silence until a leader is lost", f"{self.checks:g} s"), *FailoverSettings.lines(self)]
+
+
+def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
+    """What the description of a database and its members tell of the failover: see Manager."""
+    spec, notes = body["spec"], body["metadata"].get("annotations") or {}
+    disabled, fenced = (str(notes.get(f"cnpg.io/{name}")) for name in ("reconciliationLoop", "fencedInstances"))
+    checks = [one.get("readinessProbe") for pod in pods for one in pod["spec"]["containers"]]
+    times = [one["periodSeconds"] * one["failureThreshold"] + one["timeoutSeconds"] for one in checks if one]
+    lease = spec.get("primaryLease") or {}
+    return {
+        MODE: bool((spec.get("postgresql") or {}).get("synchronous") or spec.get("minSyncReplicas")),
+        "pause": disabled == "disabled" or "*" in fenced,
+        "lease": lease.get("leaseDurationSeconds", _LEASE_S),
+        "retry": lease.get("retryPeriodSeconds", _RETRY_S),
+        "checks": max(times, default=0),
+        "delay": spec.get("failoverDelay", 0),
+    }
+
+
+def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings:
+    """What these settings allow."""
+    lease, retry = float(settings["lease"]), float(settings["retry"])
+    waits = {name: float(settings.get(name, 0)) for name in ("checks", "machine", "delay")}
+    return OperatorSettings(
+        lease, retry, clients.deadline, clients.pool_wait, settings[MODE], settings["pause"], **waits
+    )
+
+
+class CloudNativePG:
+    """See Manager."""
+
+    def __init__(self, database: Postgres) -> None:
+        self._database, self._system = database, database.system
+
+    def leader(self, address: Json) -> str:
+        """See Manager. While it changes the leader, both are named."""
+        del address
+        status = self._described().get("status", {})
+        named = dict.fromkeys([status.get("currentPrimary", ""), status.get("targetPrimary", "")])
+        return ", then ".join(filter(None, named))
+
+    def synchronous(self) -> str | None:
+        """See Manager."""
+        return None
+
+    def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
+        """See Manager. Copies follow the address for writes, whoever is behind it."""
+        del pod, within
+        return None, ""
+
+    def stopped(self) -> Collection[str]:
+        """See Manager. Such a member fails its readiness probe."""
+        return ()
+
+    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """See Manager. It is asked through the API server alone."""
+
+    def settings(self) -> Mapping[str, Any]:
+        """See Manager."""
+        told = settings_of(self._described(), self._system.parts.bodies(self._database.name))
+        return {**told, "machine": control_plane.not_ready_after(self._system.cluster)}
+
+    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+        """See Manager."""
+        return timing_of(settings, clients)
+
+    def history(self) -> list[list[Any]]:
+        """See Manager. It remembers the last change only."""
+        status = self._described().get("status", {})
+        when, leader = status.get("currentPrimaryTimestamp", ""), status.get("currentPrimary", "")
+        return [[status.get("timelineID", 0) - 1, 0, "the operator has chosen another leader", when, leader]]
+
+    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """See Manager."""
+        chosen = candidate or next((pod.name for pod in self._database.followers()), "")
+        return OperatorAsked(self._system.namespace, self._database.entry.name, leader.name, chosen, awaited)
+
+    def _described(self) -> Json:
+        return self._system.cluster.get("clusters", self._database.entry.name, self._system.namespace)

@@ -1,0 +1,112 @@
+"""Patroni, which stands beside each member: its records in the cluster, and what its API tells."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Collection, Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from holdfast.clients.http import Answer
+from holdfast.faults.base import Fault
+from holdfast.faults.roles import DatabaseSwitchover, HandoverAsked
+from holdfast.kube import Json, NotFound
+from holdfast.profiles import model
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.access import Access, shut_out
+from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Clients
+    from holdfast.stores.postgres.cluster import Postgres
+
+_ASK_S = 3.0  # seconds; one that is well answers in milliseconds
+_LEADING = ("leader", "master", "primary", "standby_leader")
+_RUNNING = ("running", "streaming", "in archive recovery")
+_PLAIN = "The suite asks Patroni over plain HTTP: serve its REST API without `restapi.certfile`."
+
+
+class Patroni:
+    """See Manager."""
+
+    def __init__(self, database: Postgres, entry: model.Patroni) -> None:
+        self._database, self._entry, self._system = database, entry, database.system
+        self._access = Access(database, entry.port, "patroni.port", _PLAIN, [database.entry.port])
+
+    def leader(self, address: Json) -> str:
+        """See Manager. Often its record is on that very object, so that both change at the same moment."""
+        named = str((address["metadata"].get("annotations") or {}).get("leader", "")) or self._noted("", "leader")
+        return named or next(iter(self._told_as(*_LEADING)), "")
+
+    def synchronous(self) -> str | None:
+        """See Manager."""
+        return self._noted("-sync", "sync_standby") or ",".join(self._told_as("sync_standby", "quorum_standby"))
+
+    def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
+        """See Manager."""
+        answer = self._ask(pod, "/cluster", within)
+        foreign = answer.status < 500 and not (isinstance(answer.body, dict) and "members" in answer.body)
+        if answer.status and foreign and not self._access.proven:  # with 5xx Patroni tells of its own trouble
+            seen = f"{pod.name} answers GET /cluster on port {self._entry.port} with {answer.status} and no members"
+            remedy = (
+                f"Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`). {_PLAIN}"
+            )
+            raise shut_out(self._database.name, seen, remedy)
+        members = (answer.body or {}).get("members", []) if isinstance(answer.body, dict) else []
+        return [str(one["name"]) for one in members if one.get("role") in _LEADING], answer.error
+
+    def stopped(self) -> Collection[str]:
+        """See Manager."""
+        members = self._told("/cluster").get("members", [])
+        return [str(one["name"]) for one in members if one.get("state", "running") not in _RUNNING]
+
+    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """See Manager."""
+        self._access.judge(pods, errors, running=len(pods) >= self._database.entry.least)
+
+    def settings(self) -> Mapping[str, Any]:
+        """See Manager."""
+        settings: Mapping[str, Any] = json.loads(self._noted("-config", "config") or "{}") or self._told("/config")
+        return settings
+
+    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+        """See Manager."""
+        return failover_settings(settings, clients)
+
+    def history(self) -> list[list[Any]]:
+        """See Manager."""
+        found: list[list[Any]] = json.loads(self._noted("-config", "history") or "[]") or self._told("/history")
+        return found or []
+
+    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """See Manager."""
+        kind = DatabaseSwitchover if awaited else HandoverAsked
+        return kind(self._database.place(leader), leader.name, candidate, self._entry.port)
+
+    def _noted(self, which: str, key: str) -> str:
+        """What it has noted in the cluster: on Endpoints or on ConfigMaps; empty when it does so elsewhere."""
+        scope = self._entry.scope or self._database.entry.name
+        for kind, name in (("endpoints", f"{scope}{which}"), ("configmaps", f"{scope}{which or '-leader'}")):
+            with contextlib.suppress(NotFound):
+                found = self._system.cluster.get(kind, name, self._system.namespace)
+                notes = found["metadata"].get("annotations") or {}
+                if key in notes:
+                    return str(notes[key])
+        return ""
+
+    def _told(self, path: str) -> Any:
+        """What the first member that answers tells of itself and the others; an empty table when none does."""
+        answers = (self._ask(pod, path, _ASK_S) for pod in self._database.ready_pods())
+        return next((answer.body for answer in answers if answer.status == 200 and answer.body), {})
+
+    def _told_as(self, *roles: str) -> list[str]:
+        """Who has one of these roles, as the members tell it where nothing of them is noted in the cluster."""
+        if self._noted("-config", "config"):
+            return []
+        return [str(one["name"]) for one in self._told("/cluster").get("members", []) if one.get("role") in roles]
+
+    def _ask(self, pod: Pod, path: str, within: float) -> Answer:
+        """One question to the Patroni of a member."""
+        url = f"http://{pod.ip}:{self._entry.port}{path}"
+        came = self._system.observer.ask_http(url, within=within)
+        return Answer("GET", path, came.status or 0, came.text, came.headers or {}, came.duration, came.error or "")

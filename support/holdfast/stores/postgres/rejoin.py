@@ -1,0 +1,188 @@
+"""Members that were away: who follows whom again, who is synchronous meanwhile, and what a former leader has kept."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
+from holdfast.clients.sql import QuestionFailed
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.world import World
+from holdfast.stores.postgres.cluster import ClusterView, Member, agrees_on_one_leader, follow_one_leader
+from holdfast.stores.postgres.failover import Failover
+
+_COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
+_LOOK_S = 10.0  # seconds for one look at the whole cluster
+_EVERY_S = 1.0  # seconds between two looks for a second leader
+
+
+def await_rejoin(world: World, within: float) -> None:
+    """Waits until every member streams again from one leader. Raises Broken when the time is over."""
+    others = world.installation.database.entry.least - 1
+    await_followers(world, others, within, "The former leader does not follow again")
+
+
+def await_followers(world: World, number: int, within: float, reason: str = "Not all members follow again") -> None:
+    """Waits until every source names one leader and so many others stream from it."""
+    world.eventually(world.installation.database.view, follow_one_leader(number), within, reason)
+
+
+@dataclass(frozen=True, slots=True)
+class Synchrony:
+    """Who is synchronous while a follower is away, according to the record and to the leader itself."""
+
+    left: str
+    record: str
+    leader_says: str
+    frozen: bool  # whether the other one still stood still when this was seen
+
+    def __str__(self) -> str:
+        return f"synchronous by record {self.record or 'nobody'}, by the leader {self.leader_says or 'nobody'}"
+
+
+def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
+    """Read while the follower stands still. Raises Unknown when no follower was lost."""
+    if incident.remaining is None:
+        raise Unknown("no follower was lost")
+    view = incident.system.database.view(deadline)
+    says = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
+    ends = incident.traffic.run.to_suite_time(incident.in_effect) + incident.injection.fault.seconds
+    frozen = incident.injection in injector(incident.world).open and SYSTEM_CLOCK.now() < ends
+    return Synchrony(incident.remaining.name, view.sync_follower, ", ".join(says), frozen)
+
+
+def is_taken_over() -> ComplaintMatcher[Synchrony]:
+    """Matches when the follower that is left is the synchronous one. Raises Unknown when the lost one may be back."""
+
+    def complaints(seen: Synchrony) -> list[str]:
+        if not seen.frozen:
+            raise Unknown("the frozen follower was back before anybody could look who is synchronous")
+        if seen.record == seen.leader_says == seen.left:
+            return []
+        return [f"{seen.left} is not the synchronous follower: {seen}"]
+
+    return without_complaints("the follower that is left is the synchronous one", complaints)
+
+
+@dataclass(frozen=True, slots=True)
+class Divergence:
+    """Rows that only the former leader has."""
+
+    former: str
+    ledger: str
+    rows: int
+
+
+@dataclass(frozen=True, slots=True)
+class Return:
+    """All members at one moment, and where rows of the former leader's own are found."""
+
+    view: ClusterView
+    former: str
+    follower_label: str
+    rows: Mapping[str, int | None]  # by member; None: it did not answer
+
+    @property
+    def member(self) -> Member | None:
+        """The former leader."""
+        return next((one for one in self.view.members if one.name == self.former), None)
+
+    def __str__(self) -> str:
+        left = ", ".join(f"{name} {number}" for name, number in self.rows.items() if number)
+        return f"{self.view}; rows of its own: {left or 'none'}"
+
+
+def look(world: World, deadline: Deadline) -> Return:
+    """Everything anew."""
+    divergence, system = world.things.get(Divergence), world.installation
+    view = system.database.view(deadline)
+    count, rows = _COUNT.format(table=system.database.table), dict[str, int | None]()
+    for member in view.members:
+        try:
+            rows[member.name] = int(system.sql.value(member.pod.ip, count, [divergence.ledger]))
+        except QuestionFailed:
+            rows[member.name] = None
+    return Return(view, divergence.former, system.database.roles.follower, rows)
+
+
+def follows_again(followers: int) -> ComplaintMatcher[Return]:
+    """Matches when the former leader follows like the others, one of them synchronously, and its own rows are gone."""
+    whole = agrees_on_one_leader(followers)
+
+    def complaints(seen: Return) -> list[str]:
+        member = seen.member
+        if member is None:
+            return [f"{seen.former} is not there"]
+        found = _own_way(seen, member)
+        if member.label != seen.follower_label:
+            found.append(f"{member.name} has the role {member.label or 'of nobody'} instead of {seen.follower_label}")
+        found += [text for text in whole.complaints(seen.view) if text not in found]
+        found += [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
+        return found + [f"nobody knows what {name} has stored" for name, count in seen.rows.items() if count is None]
+
+    return without_complaints(
+        f"the former leader among {followers} streaming followers, one synchronous, without rows of its own", complaints
+    )
+
+
+def _own_way(seen: Return, member: Member) -> list[str]:
+    """The cause, when the former leader is up and cannot stream because its history is another one."""
+    if member is seen.view.leader or not seen.rows.get(member.name) or member.receiver == "streaming":
+        return []
+    where = f"{member.name} on {member.timeline or 'an unknown one'}, the leader on {seen.view.timeline}"
+    return [f"former leader cannot rejoin: timelines diverged ({where})"]
+
+
+def has_no_rows_of_its_own() -> ComplaintMatcher[Return]:
+    """Matches when no member has what only the former leader had stored. Raises Unknown when one did not answer."""
+
+    def complaints(seen: Return) -> list[str]:
+        silent = [name for name, count in seen.rows.items() if count is None]
+        found = [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
+        if not found and (silent or not seen.rows):
+            raise Unknown(f"nobody knows what {', '.join(silent) or 'any member'} has stored")
+        return found
+
+    return without_complaints("nothing that only the former leader had stored", complaints)
+
+
+def demand_return(world: World, within: float) -> None:
+    """Raises Broken unless the former leader follows in time after the end of the fault, without its own rows."""
+    world.incident.await_end()
+    matcher = follows_again(world.installation.database.entry.least - 1)
+    reason = "The former leader has not come back as a follower"
+    world.eventually(lambda deadline: look(world, deadline), matcher, within, reason)
+
+
+def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
+    """Matches a view in which this member and nobody else leads. Raises Unknown when a member did not say."""
+
+    def complaints(view: ClusterView) -> list[str]:
+        silent = [member.name for member in view.members if member.follows is None]
+        accepting = [member.name for member in view.members if member.follows is False]
+        labelled = [member.name for member in view.members if member.label == view.leader_label]
+        found = _besides(name, accepting, "accepts writes") + _besides(name, labelled, "is labelled as leader")
+        if view.record_leader != name:
+            found.append(f"the leader record names {view.record_leader or 'nobody'} instead of {name}")
+        if silent and not found:
+            raise Unknown(f"{', '.join(silent)} did not say whether it leads")
+        return found
+
+    return without_complaints(f"nobody but {name} leads", complaints)
+
+
+def _besides(name: str, names: Sequence[str], what: str) -> list[str]:
+    found = [f"{other} {what}, too" for other in names if other != name]
+    return found if name in names else [*found, f"{name} no longer {what}"]
+
+
+def demand_no_second_leader(world: World, seconds: float) -> None:
+    """Raises Broken when for a moment another member than the present leader leads, too."""
+    database = world.installation.database
+    leader = database.view(Deadline(_LOOK_S)).leader
+    if leader is None:
+        raise Unknown("nobody leads the database: there is nobody to be second to")
+    matcher, reason = has_one_leader(leader.name), "A second leader has appeared"
+    throughout(database.view, matcher, seconds, reason, every=_EVERY_S)

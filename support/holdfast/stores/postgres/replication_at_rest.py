@@ -1,0 +1,110 @@
+"""What the followers of a database have: everything that was stored, a moment later; and they take no writes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown
+from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.observer.attempts import Attempt
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+
+_READ_ONLY = "25006"  # the database's code for a write in a read-only transaction
+_NO_TABLE = "42P01"  # and for a table that it does not know
+_WRITE = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES (%s, 'refusal', 0, '', '')"
+_NEWEST = "SELECT 1 AS found FROM {table} WHERE ledger_id = %s AND client = %s AND seq >= %s LIMIT 1"
+_DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 'recovery_min_apply_delay'"
+
+
+@dataclass(frozen=True, slots=True)
+class Copies:
+    """On which followers a stored row is visible."""
+
+    followers: Sequence[str]
+    have_it: Sequence[str]
+
+    def __str__(self) -> str:
+        return f"visible on {len(self.have_it)} of {len(self.followers)}: {', '.join(self.have_it) or 'none'}"
+
+
+def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bool:
+    """A follower that is far behind has not even the table yet."""
+    try:
+        return bool(system.sql.ask(pod.ip, query, list(parameters)))
+    except QuestionFailed as error:
+        if error.sqlstate != _NO_TABLE:
+            raise
+        return False
+
+
+def copies_of(system: Installation, query: str, *parameters: object) -> Copies:
+    """Looks on every follower for a row that this query finds where it is."""
+    pods = system.database.followers()
+    found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
+    return Copies([pod.name for pod in pods], found)
+
+
+def is_visible_on(number: int) -> ComplaintMatcher[Copies]:
+    """Matches when exactly so many followers exist and all of them have the row."""
+
+    def complaints(copies: Copies) -> list[str]:
+        return [] if len(copies.followers) == len(copies.have_it) == number else [str(copies)]
+
+    return without_complaints(f"visible on {number} followers", complaints)
+
+
+@dataclass(frozen=True, slots=True)
+class WriteAttempts:
+    """What followers said when somebody tried to write to them: name and the database's code, empty if accepted."""
+
+    answers: Sequence[tuple[str, str]]
+
+
+def try_to_write_to_followers(system: Installation) -> WriteAttempts:
+    """One write straight to each follower, under the suite's own account and in its own table."""
+    client: SqlClient = system.direct_sql
+    ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=system.database.table)
+    answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in system.database.followers()]
+    if not answers:
+        raise Unknown("there is no follower to write to")
+    return WriteAttempts(answers)
+
+
+def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
+    """Matches when every follower refused because it only reads."""
+
+    def complaints(attempts: WriteAttempts) -> list[str]:
+        wrong = [(name, code) for name, code in attempts.answers if code != _READ_ONLY]
+        return [f"{name} {'accepted a write' if not code else f'refused with {code}'}" for name, code in wrong]
+
+    return without_complaints("every follower refuses to be written to", complaints)
+
+
+def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
+    """Who does not have a confirmed write yet, and why, if a setting tells it; also who is missing."""
+    question, pods = _NEWEST.format(table=system.database.table), system.database.followers()
+    least = system.database.entry.least - 1
+    found = [] if len(pods) >= least else [f"{len(pods)} copies instead of {least}"]
+    for pod in pods:
+        if not _finds(system, pod, question, ledger, newest.probe, newest.seq):
+            delay = float(system.sql.value(pod.ip, _DELAY))
+            found.append(f"{pod.name} is {delay:g} s behind, as it is set" if delay else f"{pod.name} is behind")
+    return found
+
+
+def newest_write(world: World) -> Attempt:
+    """What was confirmed a moment ago, as soon as writes are confirmed one after the other."""
+    world.traffic.warm_up(world.suite.limits.warm_up)
+    return next(one for one in reversed(world.traffic.attempts(world.traffic.leading)) if one.ok)
+
+
+def demand_fresh_copies(world: World, limit: float) -> None:
+    """Raises Broken unless every follower has what was confirmed last `limit` seconds later."""
+    system, newest = world.installation, newest_write(world)
+    everywhere: ComplaintMatcher[list[str]] = without_complaints("the newest write on every copy", lambda seen: seen)
+    reason = f"A copy of the database is more than {limit:g} s behind"
+    world.eventually(lambda _: behind(system, world.traffic.ledger, newest), everywhere, limit, reason)

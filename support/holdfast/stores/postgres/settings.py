@@ -1,0 +1,87 @@
+"""How fast a PostgreSQL may be failed over: the settings that decide it, and what they allow."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from holdfast.observer import recovery_budget
+from holdfast.observer.recovery_budget import RecoveryBudget
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Clients
+
+PodUsage = tuple[str, str]  # name and value
+MODE = "synchronous_mode"  # whether a copy must have each write; every manager's settings have it, and `pause`
+_SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
+
+PAUSED = "nobody may take over: the failover is paused"
+
+
+@dataclass(frozen=True, slots=True)
+class FailoverSettings:
+    """Settings of the database's failover as they are now, and what they allow."""
+
+    ttl: float
+    loop_wait: float
+    deadline: float  # longest time that one request may spend on the database
+    pool_wait: float
+    synchronous_mode: bool
+    paused: bool = False
+
+    @property
+    def lease(self) -> float:
+        """Seconds for which a silent leader keeps its role."""
+        return max(_SMALLEST_TTL, self.ttl)
+
+    def takeover(self) -> RecoveryBudget:
+        """Another member leads and the application writes to it."""
+        return recovery_budget.takeover(self.lease, self.loop_wait)
+
+    def restart(self) -> RecoveryBudget:
+        """The same member leads again."""
+        return recovery_budget.restart_in_place(self.loop_wait)
+
+    def frozen_supervisor(self) -> RecoveryBudget:
+        """The supervisor is frozen, its database is not."""
+        return recovery_budget.frozen_supervisor(self.deadline, self.pool_wait)
+
+    def lost_node(self) -> RecoveryBudget:
+        """The leader's machine is gone."""
+        return recovery_budget.machine_lost(self.lease, self.loop_wait)
+
+    def blame(self, limit: float) -> list[str]:
+        """The setting that makes takeover slower than promised, or impossible, if there is one."""
+        if self.paused:
+            return [PAUSED]
+        if self.takeover().seconds <= limit:
+            return []
+        return [f"lease of {self.lease:g} s makes takeover slower than {limit:g} s"]
+
+    def lines(self) -> list[PodUsage]:
+        """Name and value of each setting, for the report."""
+        clients = {"deadline of a request": self.deadline, "wait for a connection": self.pool_wait}
+        return [
+            ("ttl", f"{self.ttl:g} s"),
+            ("loop_wait", f"{self.loop_wait:g} s"),
+            (MODE, "on" if self.synchronous_mode else "off"),
+            *((name, f"{seconds:g} s") for name, seconds in clients.items() if seconds),
+        ]
+
+
+def failover_settings(database: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+    """From Patroni's live configuration and its clients'; what is not set is as the products have it."""
+    return FailoverSettings(
+        ttl=float(database.get("ttl", 30)),
+        loop_wait=float(database.get("loop_wait", 10)),
+        deadline=clients.deadline,
+        pool_wait=clients.pool_wait,
+        synchronous_mode=is_synchronous(database),
+        paused=bool(database.get("pause")),
+    )
+
+
+def is_synchronous(settings: Mapping[str, Any]) -> bool:
+    """Whether the failover's settings demand that a copy has each write before it is confirmed."""
+    return str(settings.get(MODE, False)).lower() not in ("false", "off", "0", "none")

@@ -1,0 +1,135 @@
+"""The suite's own table in a PostgreSQL: made for those who write in a scenario, and removed after it.
+
+Where the account may make none there is one already, in a schema that the profile names.
+Logical replication sends no DDL, so a subscriber stops for good at the first row of a table that it does not have:
+nothing is ever written to a table that it would be sent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clients.sql import QuestionFailed, SqlClient
+
+_OWN = "holdfast"  # the schema that is made
+# Raises an error that names whatever would stream the table. Plug-ins other than pgoutput decode every table.
+_UNPUBLISHED = """
+DO $$ DECLARE takers text; BEGIN
+    SELECT string_agg(taker, ', ' ORDER BY taker) INTO takers FROM (
+        SELECT format('the publication %I', pubname) AS taker FROM pg_publication WHERE puballtables
+        UNION SELECT format('the publication %I', pubname) FROM pg_publication_tables
+        WHERE schemaname = '{schema}' AND tablename = 'ledger'
+        UNION SELECT format('the logical replication slot %I (%s)', slot_name, plugin) FROM pg_replication_slots
+        WHERE database = current_database() AND plugin <> 'pgoutput'
+    ) AS found;
+    IF takers IS NOT NULL THEN
+        RAISE EXCEPTION '% of the database %', takers, quote_ident(current_database()) USING ERRCODE = '{code}';
+    END IF;
+END $$
+"""
+_PUBLISHED = "HF001"  # the SQLSTATE of that error
+# No unique key: a doubled write must be visible. Address and timeline are those of the member that stores the row.
+_MAKE = """
+DROP TABLE IF EXISTS holdfast.ledger;
+CREATE SCHEMA IF NOT EXISTS holdfast;
+CREATE TABLE holdfast.ledger (
+    ledger_id text NOT NULL,
+    client text NOT NULL,
+    seq bigint NOT NULL,
+    payload text NOT NULL,
+    checksum text NOT NULL,
+    member text NOT NULL DEFAULT coalesce(host(inet_server_addr()), 'its own socket'),
+    timeline text NOT NULL DEFAULT left(pg_walfile_name(pg_current_wal_lsn()), 8),
+    at timestamptz NOT NULL DEFAULT clock_timestamp()
+);
+COMMENT ON TABLE holdfast.ledger IS '{ledger}'
+"""
+# Only the table that was made for this ledger: a later run may have made its own meanwhile.
+_REMOVE = """
+DO $$ BEGIN
+    IF obj_description(to_regclass('holdfast.ledger'), 'pg_class') = '{ledger}' THEN
+        DROP TABLE holdfast.ledger;
+        BEGIN
+            DROP SCHEMA holdfast;
+        EXCEPTION WHEN dependent_objects_still_exist OR insufficient_privilege THEN
+            NULL; -- somebody else keeps something there, which is as it should be
+        END;
+    END IF;
+END $$
+"""
+_OF_LEDGER = "WITH gone AS (DELETE FROM {table} WHERE ledger_id = %s RETURNING 1) SELECT count(*) FROM gone"
+# Six digits end the name of a ledger; what stands before them is its run. A day is as long as shops may be left.
+_OF_NOBODY = """
+WITH gone AS (
+    DELETE FROM {table}
+    WHERE at < now() - interval '1 day' OR regexp_replace(ledger_id, '-[0-9a-f]{{6}}$', '') = ANY(%s)
+    RETURNING 1
+) SELECT count(*) FROM gone
+"""
+_FORGOTTEN_S = 10.0  # seconds; some thousand rows without an index go in far less than one
+_FORBIDDEN = "42501"  # the database's code for a missing right
+
+
+def table_in(schema: str) -> str:
+    """The table as statements name it; an empty schema is the suite's own."""
+    return f"{schema or _OWN}.ledger"
+
+
+class OwnTable:
+    """The table at the leader, asked under the account that owns it."""
+
+    def __init__(self, sql: SqlClient, leader: str, schema: str = "") -> None:
+        self._sql, self._leader, self._schema = sql, leader, schema
+
+    def make(self, ledger: str) -> None:
+        """Makes it anew, unless it is there already.
+
+        Raises Refusal when the account may not, or when logical replication would take it in; else QuestionFailed.
+        """
+        # One transaction: the check sees what an event trigger has done with the new table, and undoes it all.
+        statements = self._unpublished if self._schema else f"{_MAKE.format(ledger=ledger)};{self._unpublished}"
+        try:
+            self._sql.ask(self._leader, statements, within=_FORGOTTEN_S)
+        except QuestionFailed as error:
+            if error.sqlstate == _PUBLISHED:
+                raise Refusal(
+                    f"The suite's table {table_in(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
+                    "and a subscriber without that table would stop.",
+                    "Nothing was written. Give the suite a database of its own: CREATE DATABASE holdfast OWNER <its "
+                    "user>; and in the profile's `account`: `database: holdfast`, without `table_schema`.",
+                    ExitCode.UNSAFE_TARGET,
+                ) from error
+            if error.sqlstate != _FORBIDDEN:
+                raise
+            raise Refusal(
+                f"The account of the profile may not make a table of its own at {self._leader}.",
+                "Let it: GRANT CREATE ON DATABASE ... TO ...; or make one for it (`table_schema` of `account`).",
+                ExitCode.MISSING_RIGHT,
+            ) from error
+
+    def forget(self, ledger: str) -> None:
+        """Removes the rows of a ledger, or the table that was made for it. Raises QuestionFailed."""
+        if self._schema:
+            self._ask(_OF_LEDGER, ledger)
+            return
+        self._sql.ask(self._leader, _REMOVE.format(ledger=ledger), within=_FORGOTTEN_S)
+
+    def left(self, ledger: str) -> Sequence[str]:
+        """The statements that remove what was made for a ledger, for whoever has to do it when the suite has died."""
+        return [] if self._schema else [_REMOVE.format(ledger=ledger)]
+
+    def forget_left_overs(self, dead: Collection[str]) -> int:
+        """Removes rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
+        return self._ask(_OF_NOBODY, sorted(dead))
+
+    @property
+    def _unpublished(self) -> str:
+        return _UNPUBLISHED.format(schema=self._schema or _OWN, code=_PUBLISHED)
+
+    def _ask(self, statement: str, parameter: object) -> int:
+        """Deletes rows, unless a subscriber would be sent that."""
+        if self._sql.code(self._leader, self._unpublished, within=_FORGOTTEN_S) == _PUBLISHED:
+            return 0
+        whole = statement.format(table=table_in(self._schema))
+        return int(self._sql.value(self._leader, whole, [parameter], within=_FORGOTTEN_S))

@@ -1,0 +1,157 @@
+"""What all sources tell of a PostgreSQL cluster at one moment, and what is wrong with that."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.clients.sql import Row
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres.settings import MODE
+
+_MEGABYTE = 1_000_000  # bytes of lag that the promise allows
+_COPYING = ("sync", "quorum")  # as the leader says of copies that have each write before it is confirmed
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    """One database member and what it says of itself."""
+
+    pod: Pod
+    label: str  # role by label: leader, follower, or whatever stands there
+    follows: bool | None  # None: it did not answer
+    receiver: str  # state of its stream from the leader
+    names: Sequence[str] | None  # whom it takes for the leader; None: members are not told who leads
+    timeline: int = 0  # 0: it did not say
+    error: str = ""
+
+    @property
+    def name(self) -> str:
+        """The member's name."""
+        return self.pod.name
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterView:
+    """All sources at one moment."""
+
+    members: Sequence[Member]
+    record_leader: str  # who the leader record names
+    record_address: str  # the address behind the leader Service
+    sync_follower: str  # who the synchronisation record names, or the leader where there is none
+    replication: Sequence[Row]  # the leader's list of its followers
+    settings: Mapping[str, Any] = field(default_factory=dict)
+    leader_label: str = "master"
+    careless: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
+    behind: Sequence[str] = ()  # every address behind the Service for writes
+
+    @property
+    def leader(self) -> Member | None:
+        """The member behind the leader address, None while there is none."""
+        return next((member for member in self.members if member.pod.ip == self.record_address), None)
+
+    @property
+    def timeline(self) -> int:
+        """The leader's timeline as it tells it itself, 0 when it does not."""
+        return self.leader.timeline if self.leader else 0
+
+    def lost_with(self, node: str) -> list[str]:
+        """Why nobody may take over when the leader's machine is lost: only a synchronous copy may."""
+        copies = [member for member in self.members if member.name in synchronous_in(self.replication)]
+        if not copies or any(member.pod.node != node for member in copies):
+            return []
+        names = ", ".join(member.name for member in copies)
+        return [f"every copy that may take over was on the leader's machine: {names}"]
+
+    def __str__(self) -> str:
+        roles = ", ".join(
+            f"{m.name} {m.label or 'without role'}{' (' + m.error + ')' if m.error else ''}" for m in self.members
+        )
+        return f"leader record {self.record_leader or 'empty'}, timeline {self.timeline or '?'}; {roles}"
+
+
+def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
+    """Matches when every source names the same leader, `followers` others follow it, and one of them synchronously.
+
+    A synchronous follower that no write waits for is none.
+    """
+
+    def complaints(view: ClusterView) -> list[str]:
+        return [*disputes_in(view), *gaps_in(view, followers), *asynchrony_in(view), *view.careless]
+
+    return without_complaints(
+        f"one leader named by every source, {followers} streaming followers on its timeline, one of them synchronous",
+        complaints,
+    )
+
+
+def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
+    """Matches when every source names the same leader and `followers` others follow it, synchronously or not."""
+    return without_complaints(
+        f"one leader named by every source, {followers} streaming followers on its timeline",
+        lambda view: [*disputes_in(view), *gaps_in(view, followers)],
+    )
+
+
+def disputes_in(view: ClusterView) -> list[str]:
+    """Why it is not certain that exactly one member leads."""
+    leader = view.leader
+    if leader is None and len(view.behind) > 1:
+        names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
+        return [f"the address for writes leads to a copy, too: {', '.join(names) or 'nobody knows to which'}"]
+    if leader is None:
+        return [f"no member has the address behind the leader name ({view.record_address or 'none'})"]
+    found = []
+    if view.record_leader != leader.name:
+        found.append(f"the leader record names {view.record_leader or 'nobody'}, its address belongs to {leader.name}")
+    labelled = [member.name for member in view.members if member.label == view.leader_label]
+    if len(labelled) > 1:
+        found.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
+    elif labelled != [leader.name]:
+        found.append(f"by label {', '.join(labelled) or 'nobody'} leads, by address {leader.name}")
+    accepting = [member.name for member in view.members if member.follows is False]
+    if accepting != [leader.name]:
+        found.append(f"{', '.join(accepting) or 'nobody'} accepts writes, by address {leader.name} leads")
+    for member in view.members:
+        if member.error:
+            found.append(f"{member.name} {member.error}")
+        elif member.names is not None and list(member.names) != [leader.name]:
+            found.append(f"{member.name} takes {', '.join(member.names) or 'nobody'} for the leader")
+    return found
+
+
+def gaps_in(view: ClusterView, followers: int) -> list[str]:
+    """What keeps the other members from being fresh replicas of the leader."""
+    leader = view.leader
+    if leader is None:
+        return []
+    others = [member for member in view.members if member is not leader]
+    found = [] if len(others) == followers else [f"{len(others)} followers instead of {followers}"]
+    streams = {str(row["name"]): row for row in view.replication}
+    for member in others:
+        row = streams.get(member.name)
+        if row is None or row["state"] != "streaming" or member.receiver != "streaming":
+            found.append(f"{member.name} does not stream from {leader.name}")
+        elif row["lag"] is None or int(row["lag"]) >= _MEGABYTE:
+            found.append(f"{member.name} is {row['lag']} bytes behind")
+        if member.timeline != view.timeline:
+            found.append(f"{member.name} is on timeline {member.timeline}, the leader on {view.timeline}")
+    return found
+
+
+def asynchrony_in(view: ClusterView) -> list[str]:
+    """Why no replica is known to have each write before it is confirmed."""
+    synchronous = synchronous_in(view.replication)
+    if not synchronous:
+        return [f"copies are asynchronous: no synchronous follower (synchronous_mode is {view.settings.get(MODE)})"]
+    if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
+        named, says = view.sync_follower or "nobody", ", ".join(synchronous)
+        return [f"the record names {named} as synchronous, the leader {says}"]
+    return []
+
+
+def synchronous_in(replication: Sequence[Row]) -> list[str]:
+    """The replicas that the leader waits for."""
+    return sorted(str(row["name"]) for row in replication if row["sync_state"] in _COPYING)

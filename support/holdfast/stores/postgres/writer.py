@@ -1,0 +1,70 @@
+"""Writers of the suite's own: straight to a database member, into a table that nobody else uses."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+
+from holdfast.clients.sql import place_of
+from holdfast.observer.observer import Observer
+from holdfast.observer.plan import DirectProbe, ProbePlan
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import DENSE, DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
+from holdfast.scenario.workloads import Pod
+
+_RATE = 10.0  # writes per second: new connections, each costs the leader a process
+# Beside other writers, who tell the time more finely. Ten took a seventh of two slow processors, which then were full.
+_BESIDE_RATE = 5.0
+# On one kept connection. With asynchronous commits a crash takes up to the last 200 ms, which ten a second often miss.
+_DENSE_RATE = 100.0
+_DENSE_FIRST = 50  # confirmed before the crash
+
+
+@dataclass(slots=True)
+class Writes(Traffic):
+    """The suite's own writer, and a fast one beside it in the moment of a crash."""
+
+    observer: Observer = field(kw_only=True)
+    probe: DirectProbe = field(kw_only=True)
+
+    def thicken(self, within: float) -> None:
+        """See Traffic."""
+        fast = replace(self.probe, name=DENSE, rate=_DENSE_RATE, kept=True)
+        self.others.append(run := self.observer.start(ProbePlan([fast], LONGEST_S), self.run.node))
+        run.wait_confirmed(_DENSE_FIRST, DENSE, within)
+
+    @property
+    def writers(self) -> Sequence[str]:
+        """See Traffic."""
+        return (DIRECT, MINORITY, DENSE)
+
+
+def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
+    """Writes into the suite's own table, on a new connection each time."""
+    database = system.database
+    account, password = database.entry.account, system.secret(database.entry.account.secret)
+    address, port = place_of(host, database.entry.port)
+    where = (address, account.user, password, account.database, ledger)
+    return DirectProbe(name, rate, *where, table=database.table, port=port)
+
+
+def write(system: Installation) -> Traffic:
+    """Somebody writes to whoever leads, each time on a new connection to the address for writes."""
+    database, ledger = system.database, new_ledger(system)
+    database.demand_access()
+    # Before there is anything to remove; undone after the writers have ended and the database is whole again.
+    system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
+    database.own_table.make(ledger)
+    probe = direct_probe(system, DIRECT, database.leader_address, ledger, _RATE)
+    left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
+    run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
+    return Writes(
+        run, ledger, DIRECT, who="programs", written="writes", members=database, observer=system.observer, probe=probe
+    )
+
+
+def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:
+    """Somebody on a member's own machine writes straight to that member."""
+    probe = direct_probe(system, MINORITY, pod.ip, traffic.ledger)
+    traffic.must_write.append(MINORITY)
+    traffic.others.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))

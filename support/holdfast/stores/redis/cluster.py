@@ -1,0 +1,299 @@
+"""A Redis seen from its servers and from its Sentinels (the watchers): who is the master, according to whom."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from typing import Any
+
+from holdfast.base.matchers import ComplaintMatcher
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.faults.base import Fault
+from holdfast.faults.processes import unstoppable
+from holdfast.faults.scripts import Processes
+from holdfast.faults.stores import ClientsHeld
+from holdfast.kube.workloads import mounts_nothing_lasting
+from holdfast.observer import recovery_budget
+from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.profiles import model
+from holdfast.scenario.workloads import Pod, Workload
+from holdfast.scenario.world import World
+from holdfast.stores.access import Access
+from holdfast.stores.leaders import Leadership
+from holdfast.stores.redis import authentication
+from holdfast.stores.redis.view import (
+    CacheView,
+    SentinelView,
+    SentinelViews,
+    Server,
+    agrees_on_one_master,
+    alone,
+    blind_watchers,
+    can_never_agree,
+    disputes_in,
+    gaps_in,
+    names_pod,
+)
+
+__all__ = [
+    "CacheView",
+    "Redis",
+    "SentinelView",
+    "SentinelViews",
+    "Sentinels",
+    "Server",
+    "agrees_on_one_master",
+    "alone",
+    "blind_watchers",
+    "can_never_agree",
+    "demand_followers",
+    "facts_of",
+]
+
+_ASK_S = 3.0  # a server that is well answers in milliseconds; a paused one must not hold up the view of the others
+_ALL_KEYS = 1_000_000  # far above what 32 MB can hold
+_HELD_S = 1.0  # a server that lets everybody wait answers nobody, and one that does not answers in milliseconds
+
+
+class _Answering(Workload):
+    """Whoever speaks Redis."""
+
+    keys = ""  # what stands before its keys in the profile
+
+    def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """See Workload."""
+        where = (ip, port or self.entry.port)
+        try:
+            asked = self.system.observer.ask_redis(*where, self.password, [["PING"]], within=within)
+        except (ObserverError, RedisAnswerError) as error:
+            return self.why_silent(ip, ip, error)
+        return "" if str(asked[0]).upper() in ("PONG", "TRUE") else f"answers {asked[0]!r}"
+
+    def why_silent(self, who: str, ip: str, error: ObserverError | RedisAnswerError) -> str:
+        """A server's failure in words. Raises AccessDenied if it refuses the suite, and an error of the observer itself."""
+        if isinstance(error, RedisAnswerError):
+            authentication.demand(self.name, who, self.keys, error, proven=self.access.proven)
+        elif not str(error).startswith(f"{ip}: "):
+            raise error
+        return f"does not answer: {error}"
+
+    @cached_property
+    def access(self) -> Access:
+        """Whether its pods let the suite in."""
+        return Access(self, self.entry.port, f"{self.keys}port", authentication.PLAIN)
+
+    @cached_property
+    def password(self) -> str:
+        """What opens it; empty when it wants none."""
+        return self.system.secret(self.entry.password) if isinstance(self.entry, model.Redis | model.Sentinel) else ""
+
+
+class Sentinels(_Answering):
+    """Who watches a Redis: whether they agree is seen from the Redis."""
+
+    keys = "sentinel."
+
+
+class Redis(_Answering):
+    """One Redis of the profile, as its servers and its Sentinels tell of it."""
+
+    processes = (Processes.CACHE,)
+    entry: model.Redis
+    labelled = False  # see Led
+
+    @property
+    def sentinel(self) -> model.Sentinel:
+        """Who watches it. Raises Unknown when the profile does not say."""
+        if self.entry.sentinel is None:
+            raise Unknown(f"the profile names no Sentinels for {self.name} (key `sentinel`)")
+        return self.entry.sentinel
+
+    @cached_property
+    def sentinels(self) -> Sentinels:
+        """Its Sentinels, under the profile's name for them."""
+        names = [name for name, entry in self.system.profile.entries.items() if entry is self.sentinel]
+        return self.system.the(Sentinels, names[0])
+
+    def view(self) -> CacheView:
+        """All servers and watchers, each asked anew. Raises AccessDenied if they keep the suite out."""
+        servers = [self._server(pod) for pod in self.pods() if not pod.leaving]
+        if sum(one.role == "master" for one in servers) > 1:  # a broken promise, whoever else cannot be reached
+            return CacheView(servers, self._watchers(), self.sentinel.quorum)
+        watchers = self.watchers()
+        missed = [
+            one.pod.name for one in servers if any(w.misses_master and names_pod(w.master, one.pod) for w in watchers)
+        ]
+        # Where no server answers and the Sentinels miss the master, too, it is not the way to them that is closed.
+        down = [one.pod.name for one in servers] if missed and all(one.error for one in servers) else missed
+        self.access.judge([one.pod for one in servers], _errors(servers), down=down)
+        return CacheView(servers, watchers, self.sentinel.quorum)
+
+    def watchers(self) -> list[SentinelView]:
+        """What each watcher knows now. Raises AccessDenied if they keep the suite out."""
+        watchers = self._watchers()
+        self.sentinels.access.judge([one.pod for one in watchers], _errors(watchers))
+        return watchers
+
+    def ask_server(
+        self, pod: Pod, *commands: Sequence[str], within: float = _ASK_S, node: str | None = None
+    ) -> list[Any]:
+        """Commands to one server on one connection. ObserverError: no answer; RedisAnswerError: refused."""
+        words = [list(command) for command in commands]
+        return self.system.observer.ask_redis(pod.ip, self.entry.port, self.password, words, within=within, node=node)
+
+    def ask_watcher(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
+        """Commands to one watcher on one connection. ObserverError: no answer; RedisAnswerError: refused."""
+        words, password = [list(command) for command in commands], self.sentinels.password
+        return self.system.observer.ask_redis(pod.ip, self.sentinel.port, password, words, within=_ASK_S)
+
+    def process_at(self, host: str) -> str:
+        """The identity of the server process behind an address or a name, asked inside the cluster."""
+        info = self.system.observer.ask_redis(host, self.entry.port, self.password, [["INFO", "server"]], within=_ASK_S)
+        return facts_of(info[0]).get("run_id", "")
+
+    def keys_of(self, pod: Pod, pattern: str) -> list[str]:
+        """Keys of one server that match a pattern. Raises Unknown when one scan does not reach the end."""
+        cursor, keys = self.ask_server(pod, ["SCAN", "0", "MATCH", pattern, "COUNT", str(_ALL_KEYS)])[0]
+        if str(cursor) != "0":
+            raise Unknown(f"{pod.name} has more than {_ALL_KEYS} keys")
+        return [str(key) for key in keys]
+
+    def whole(self) -> ComplaintMatcher[CacheView]:
+        """Matches when one master has all its followers, and all watchers say so."""
+        return agrees_on_one_master(self.entry.least - 1, self.sentinel.least)
+
+    def problems(self, deadline: Deadline) -> list[str]:
+        """See Component: one master with all its followers, and all Sentinels say so."""
+        return [*super().problems(deadline), *self.unsettled(deadline)]
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """See Component: a follower or a Sentinel is missing, or a Sentinel does not know them all."""
+        del deadline  # each question has a short time of its own
+        return list(self.whole().complaints(self.view())) if self.entry.sentinel else []
+
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """See Led. Its Sentinels know each other and every copy, so that another server can take over."""
+        del deadline  # each question has a short time of its own
+        view = self.view()
+        gaps = gaps_in(view, self.entry.least - 1, self.sentinel.least)
+        return Leadership(str(view), disputes_in(view), len(view.servers) - 1, gaps)
+
+    def risks(self, deadline: Deadline) -> list[str]:
+        """See Led: a master that crashes comes back with what its disk has, and its replicas then copy that."""
+        del deadline  # each question has a short time of its own
+        if not (pods := self.ready_pods()):
+            raise Unknown(f"no server of {self.name} is ready to tell its settings")
+        found = []
+        for pod in pods:
+            try:
+                found += [f"{pod.name} {risk}"] if (risk := self._risk(pod)) else []
+            except (ObserverError, RedisAnswerError) as error:
+                self.access.judge([pod], {pod.name: self.why_silent(pod.name, pod.ip, error)})
+                raise
+        return found
+
+    def _risk(self, pod: Pod) -> str:
+        facts = facts_of(self.ask_server(pod, ["INFO", "persistence"])[0])
+        if facts.get("aof_enabled") == "1":
+            body = self.system.cluster.get("pods", pod.name, self.system.namespace)
+            if mounts_nothing_lasting(body, self.entry.container):
+                return "has its append-only file on no persistent volume: a new pod comes back empty"
+            return "" if facts.get("aof_last_write_status", "ok") == "ok" else "cannot write its append-only file"
+        try:
+            save = _pairs(self.ask_server(pod, ["CONFIG", "GET", "save"])[0]).get("save")
+        except RedisAnswerError:  # CONFIG is renamed or forbidden, and would only choose the words
+            return "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
+        if save:
+            return f"has snapshots only (save {save}, appendonly no): a crash loses every write since the last one"
+        return "keeps nothing on disk, neither an append-only file nor snapshots"
+
+    def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
+        """See Workload. Servers that nothing in their containers can stop are told to let everybody wait."""
+        if not any(unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods):
+            return super().frozen(pods, seconds)
+        return ClientsHeld([self.place(pod) for pod in pods], seconds, self._tell)
+
+    def _tell(self, name: str, words: Sequence[str]) -> None:
+        pod = next(one for one in self.pods() if one.name == name)
+        self.ask_server(pod, words, within=_HELD_S)
+
+    def takeover(self) -> recovery_budget.RecoveryBudget:
+        """Another server is master and is found, as the live settings allow it."""
+        return recovery_budget.cache_takeover(self.down_after(), self.system.profile.cluster.times.dns_ttl_s)
+
+    def down_after(self) -> float:
+        """Seconds of silence after which the watchers replace the master, as one of them has it now."""
+        pods = self.sentinels.ready_pods()
+        if not pods:
+            raise Unknown("no watcher is ready to tell its settings")
+        facts = _pairs(self.ask_watcher(pods[0], ["SENTINEL", "MASTER", self.sentinel.master])[0])
+        return float(facts["down-after-milliseconds"]) / 1000  # the setting is in milliseconds
+
+    def _server(self, pod: Pod) -> Server:
+        try:
+            facts = facts_of(self.ask_server(pod, ["INFO", "replication"])[0])
+        except (ObserverError, RedisAnswerError) as error:
+            return Server(pod, "", (), "", self.why_silent(pod.name, pod.ip, error))
+        followers = [value for key, value in facts.items() if key.startswith("slave") and key[5:].isdigit()]
+        return Server(pod, facts.get("role", ""), followers, facts.get("master_link_status", ""))
+
+    def _watchers(self) -> list[SentinelView]:
+        return [self._watcher(pod) for pod in self.sentinels.pods() if not pod.leaving]
+
+    def _watcher(self, pod: Pod) -> SentinelView:
+        name = self.sentinel.master
+        asked = (["SENTINEL", "MASTER", name], ["INFO", "sentinel"], ["SENTINEL", "CONFIG", "GET", "resolve-hostnames"])
+        try:
+            master, info, resolve = self.ask_watcher(pod, *asked)
+            quorum_ok = self._quorum_ok(pod)
+        except (ObserverError, RedisAnswerError) as error:
+            return SentinelView(pod, "", 0, 0, 0, False, False, "", self.sentinels.why_silent(pod.name, pod.ip, error))
+        facts, own, names = _pairs(master), facts_of(info), _pairs(resolve)
+        return SentinelView(
+            pod=pod,
+            master=facts.get("ip", ""),
+            followers=int(facts.get("num-slaves", 0)),
+            others=int(facts.get("num-other-sentinels", 0)),
+            quorum=int(facts.get("quorum", 0)),
+            quorum_ok=quorum_ok,
+            tilted=own.get("sentinel_tilt", "0") != "0",
+            resolves_names=names.get("resolve-hostnames", ""),
+            reconfiguring=facts.get("failover-state") == "reconf_slaves",
+            misses_master=not {"s_down", "disconnected"}.isdisjoint(facts.get("flags", "").split(",")),
+        )
+
+    def _quorum_ok(self, pod: Pod) -> bool:
+        try:
+            return str(self.ask_watcher(pod, ["SENTINEL", "CKQUORUM", self.sentinel.master])[0]).startswith("OK")
+        except RedisAnswerError as error:
+            if error.code == "NOPERM":
+                raise
+            return False  # the watcher answers this question with an error when it has no quorum
+
+
+def _errors(asked: Sequence[Server | SentinelView]) -> dict[str, str]:
+    return {one.pod.name: one.error for one in asked if one.error}
+
+
+def demand_followers(world: World, within: float) -> None:
+    """Raises Broken unless Sentinels and servers agree on one master with all its followers again, in time."""
+    redis = world.installation.cache
+    world.eventually(lambda _: redis.view(), redis.whole(), within, "The cache is not whole again")
+
+
+def facts_of(info: Any) -> dict[str, str]:
+    """INFO as a table, whether it comes as text or was read already."""
+    if isinstance(info, Mapping):
+        return {str(key): _flat(value) for key, value in info.items()}
+    return dict(line.split(":", 1) for line in str(info).splitlines() if ":" in line)
+
+
+def _flat(value: Any) -> str:
+    return ",".join(f"{key}={entry}" for key, entry in value.items()) if isinstance(value, Mapping) else str(value)
+
+
+def _pairs(answer: Any) -> dict[str, str]:
+    if isinstance(answer, Mapping):
+        return {str(key): str(value) for key, value in answer.items()}
+    words = [str(word) for word in answer]
+    return dict(zip(words[::2], words[1::2], strict=False))

@@ -1,0 +1,153 @@
+"""What the servers and the Sentinels of a Redis tell at one moment, and what is wrong with that."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.scenario.workloads import Pod
+
+_HIGHEST_LAG_S = 1  # seconds since a follower was last heard of
+
+
+@dataclass(frozen=True, slots=True)
+class Server:
+    """One cache server and what it says of itself."""
+
+    pod: Pod
+    role: str  # master, slave, or empty when it did not answer
+    followers: Sequence[str]  # one text per follower, such as state=online,lag=0
+    link: str  # of a follower to its master: up or down
+    error: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class SentinelView:
+    """One watcher and what it knows of the master."""
+
+    pod: Pod
+    master: str  # host name of the master
+    followers: int
+    others: int
+    quorum: int
+    quorum_ok: bool
+    tilted: bool  # its clock has jumped, or it was stopped: it takes part in nothing for a while
+    resolves_names: str  # yes or no
+    error: str = ""
+    reconfiguring: bool = False  # it has promoted a server, and is still telling the followers
+    misses_master: bool = False  # it cannot reach the master either
+
+
+class SentinelViews(list[SentinelView]):
+    """Watchers that print as whom they name."""
+
+    def __str__(self) -> str:
+        return ", ".join(f"{watcher.pod.name} names {watcher.master or 'nobody'}" for watcher in self)
+
+
+@dataclass(frozen=True, slots=True)
+class CacheView:
+    """Servers and watchers at one moment."""
+
+    servers: Sequence[Server]
+    watchers: Sequence[SentinelView]
+    promised_quorum: int  # 0: as many as the watchers are set to
+
+    @property
+    def master(self) -> Server | None:
+        """The server that most watchers name and that takes itself for the master; None while there is none."""
+        for server in self.servers:
+            named = [watcher for watcher in self.watchers if names_pod(watcher.master, server.pod)]
+            if server.role == "master" and len(named) * 2 > len(self.watchers):
+                return server
+        return None
+
+    def __str__(self) -> str:
+        roles = ", ".join(f"{server.pod.name} {server.role or 'silent'}" for server in self.servers)
+        return f"{roles}; watchers name {', '.join(sorted({watcher.master or 'nobody' for watcher in self.watchers}))}"
+
+
+def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
+    """Matches when all watchers name the same master and know everybody, and the servers agree."""
+    return without_complaints(
+        f"one master with {followers} online followers, named by {watchers} watchers that know each other",
+        lambda view: [*gaps_in(view, followers, watchers), *disputes_in(view)],
+    )
+
+
+def disputes_in(view: CacheView) -> list[str]:
+    """Why it is not certain that exactly one server is the master."""
+    masters = [server.pod.name for server in view.servers if server.role == "master"]
+    everybody: list[Server | SentinelView] = [*view.servers, *view.watchers]
+    found = [f"{one.pod.name} {one.error}" for one in everybody if one.error]
+    if len(masters) != 1:
+        found.append(f"{len(masters)} servers take themselves for the master: {', '.join(masters) or 'none'}")
+    elif view.master is None:
+        found.append(f"{masters[0]} takes itself for the master, but the watchers name another")
+    named = sorted({watcher.master for watcher in view.watchers if not watcher.error})
+    return found + ([f"the watchers name {' and '.join(named) or 'nobody'}"] if len(named) != 1 else [])
+
+
+def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
+    """What is missing for another server to take over: a follower, a watcher, or what one knows of the others."""
+    found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} watchers instead of {watchers}"]
+    found += [*blind_watchers(view.watchers), *alone(view.watchers)]
+    for watcher in view.watchers:
+        name = watcher.pod.name
+        if watcher.error:
+            continue  # told among the disputes
+        # A watcher never forgets an address: it may know more than there are.
+        if not _is_blind(watcher) and watcher.followers < followers:
+            found.append(f"{name} knows {watcher.followers} followers instead of {followers}")
+        if watcher.reconfiguring and watcher.followers > followers:
+            found.append(f"{name} has not ended its failover: it remembers followers that are gone (SENTINEL RESET)")
+        if watcher.others < watchers - 1:
+            found.append(f"{name} knows {watcher.others} other watchers instead of {watchers - 1}")
+        if watcher.quorum_ok and watcher.quorum != (view.promised_quorum or watcher.quorum):
+            found.append(f"{name} has no quorum as promised (needs {watcher.quorum}, promised {view.promised_quorum})")
+        found += [f"{name} is in its protective mode"] if watcher.tilted else []
+        if watcher.resolves_names == "yes" and watcher.master.replace(".", "").isdigit():
+            found.append(f"{name} names the master by address ({watcher.master}), not by host name")
+    if view.master is None:
+        return found
+    online = [text for text in view.master.followers if "state=online" in text and _lag(text) <= _HIGHEST_LAG_S]
+    if len(online) != followers:
+        found.append(f"{view.master.pod.name} has {len(online)} online followers instead of {followers}")
+    return found + [f"{s.pod.name} has lost its master" for s in view.servers if s.role == "slave" and s.link != "up"]
+
+
+def alone(watchers: Sequence[SentinelView]) -> list[str]:
+    """Watchers that do not reach as many others as must agree: they could replace nobody either."""
+    return [
+        f"{one.pod.name} has no quorum: {one.quorum} must agree, and so many cannot be reached"
+        for one in watchers
+        if not (one.quorum_ok or one.error)
+    ]
+
+
+def blind_watchers(watchers: Sequence[SentinelView]) -> list[str]:
+    """Watchers that know no follower could replace nobody; and why they do not, if their settings tell it."""
+    blind = [watcher for watcher in watchers if _is_blind(watcher)]
+    unresolved = any(watcher.resolves_names == "no" for watcher in blind)
+    if not blind:
+        return []
+    return ["watchers know 0 followers" + (": announced host names are not resolved" if unresolved else "")]
+
+
+def can_never_agree(watchers: Sequence[SentinelView]) -> bool:
+    """Whether their own settings keep the watchers from ever replacing a master, however long one waits."""
+    return any(one.quorum > len(watchers) or (_is_blind(one) and one.resolves_names == "no") for one in watchers)
+
+
+def _is_blind(watcher: SentinelView) -> bool:
+    return not watcher.error and watcher.followers == 0
+
+
+def names_pod(host: str, pod: Pod) -> bool:
+    """Whether an address or a host name is that of a pod."""
+    return host == pod.ip or host.split(".")[0] == pod.name
+
+
+def _lag(text: str) -> int:
+    return int(dict(part.split("=", 1) for part in text.split(",") if "=" in part).get("lag", 0))

@@ -1,0 +1,77 @@
+"""Why customers of a website were turned away while instances came and went, as far as its settings tell."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection
+
+from holdfast.kube import Json
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.world import World
+from holdfast.workloads.replacement import Deletion
+from holdfast.workloads.rollout import look_at, released_parts
+
+# Nobody was there any more, or not yet, or was gone in the middle: as a connection tells it, and as entrances tell it.
+_CUT = re.compile(
+    r"not connected|line was cut|reset|broken pipe|upstream|bad gateway|unavailable|^status 50[234]", re.IGNORECASE
+)
+_UNREADY = "publishNotReadyAddresses"
+_GRACE_S = 30  # the default of Kubernetes
+
+
+def why_turned_away(world: World, told: Collection[str]) -> list[str]:
+    """Causes behind these answers; most are known only where the scenario speaks of a release or a website."""
+    system = world.installation
+    if told and (gaps := [text for part in released_parts(world) for text in look_at(system, part).gap]):
+        return gaps
+    if not any(map(_CUT.search, told)):
+        return []
+    found = _of_instances(system, gently=_ended_gently(world)) if world.subject in system.profile.web else []
+    services = _leading_to_the_unready(system)
+    return [*(f"the Service {name} leads to instances that are not ready ({_UNREADY})" for name in services), *found]
+
+
+def _ended_gently(world: World) -> bool:
+    """Whether pods were given their grace period: no hook helps one that is killed."""
+    deletion = world.things.find(Deletion)
+    return deletion is None or deletion.gently
+
+
+def _of_instances(system: Installation, *, gently: bool) -> list[str]:
+    parts = system.profile.site.workloads
+    if alone := [part for part in parts if system.parts.state(part).desired == 1]:
+        return [f"there is only one instance of the {part}" for part in alone]
+    if blind := [part for part in parts if _is_unchecked(system, part)]:
+        names = ", ".join(blind)
+        return [f"instances receive requests although they do not answer: no readiness check of the {names}"]
+    hasty = [text for part in parts if gently and (text := _haste(system, part))]
+    return ["requests were cut off while an instance ended, or before another one could serve", *hasty]
+
+
+def _haste(system: Installation, part: str) -> str:
+    """The setting by which its pods may end before every proxy has dropped them; empty when they wait."""
+    spec = _pod_spec(system, part)
+    if (grace := spec.get("terminationGracePeriodSeconds", _GRACE_S)) <= 1:
+        return f"the {part} has terminationGracePeriodSeconds: {grace}"
+    waits = any("preStop" in (one.get("lifecycle") or {}) for one in spec["containers"])
+    return "" if waits else f"the {part} has no preStop hook that keeps it serving while its endpoint is removed"
+
+
+def _leading_to_the_unready(system: Installation) -> list[str]:
+    """Services of websites that wait for no readiness. Not the headless ones: by those, instances find each other."""
+    parts = [part for site in system.profile.web.values() for part in site.workloads]
+    in_front = {name for part in parts for name in system.addresses.in_front_of(part)}
+    specs = {one["metadata"]["name"]: one["spec"] for one in system.cluster.list("services", system.namespace)}
+    eager = {name for name, spec in specs.items() if spec.get(_UNREADY)}
+    return sorted(name for name in in_front & eager if specs[name].get("clusterIP") != "None")
+
+
+def _is_unchecked(system: Installation, part: str) -> bool:
+    """Whether nobody asks its instances if they can serve."""
+    return not any("readinessProbe" in one for one in _pod_spec(system, part)["containers"])
+
+
+def _pod_spec(system: Installation, part: str) -> Json:
+    entry = system.profile.entry(part)
+    spec: Json = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)["spec"]["template"]["spec"]
+    return spec

@@ -1,0 +1,210 @@
+"""What the containers of a system write: can a request be followed by its id, and can a machine read each line?"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.kube import ApiError, Json
+from holdfast.scenario.installation import Installation
+
+WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows
+
+
+@dataclass(frozen=True, slots=True)
+class LogFormat:
+    """What was agreed for the lines of a system's own services: JSON objects with these fields."""
+
+    own: Sequence[str]  # the entries of the profile whose instances write such lines
+    jobs: Mapping[str, str]  # name -> labels of own pods that belong to no entry, such as those of a migration
+    titles: Mapping[str, str]  # entry -> what its readers call it, where that is not its name
+    fields: Sequence[str]  # of every line
+    levels: frozenset[str]
+    further_fields: Callable[[str, str], Sequence[str]]  # (entry, event of a line) -> what that line has besides
+    other_lines: Mapping[str, re.Pattern[str]]  # entry -> lines that its program writes in a form of its own
+
+
+@dataclass(frozen=True, slots=True)
+class LoggedRequest:
+    """One request, and where it must be found again."""
+
+    id: str
+    parts: Sequence[str]  # the entries of the profile whose logs must know it
+    events: Mapping[str, frozenset[str]] = field(default_factory=dict)  # entry -> what must be told under this id
+
+
+@dataclass(frozen=True, slots=True)
+class LoggedDay:
+    """What a scenario has done, as the logs must know it, and the secrets that it used."""
+
+    format: LogFormat
+    requests: Mapping[str, LoggedRequest]  # by what was done, such as "a sale"
+    trace: str  # the id that customers sent along
+    secrets: Mapping[str, str] = field(repr=False)  # value, and what it is
+    services: Mapping[str, str] = field(default_factory=dict)  # own entry of the profile -> what its lines call it
+    version: str = ""  # that every line tells; empty: nobody knows it
+    people: Sequence[str] = ()  # whom no line may name
+
+
+@dataclass(frozen=True, slots=True)
+class ContainerLog:
+    """What one container has written."""
+
+    part: str  # the entry of the profile, or the pod's name when it belongs to none
+    title: str  # what its readers call it
+    pod: str
+    own: bool  # of the system's own services
+    text: str = field(repr=False)
+
+    def lines(self) -> Iterator[str]:
+        """Its lines, without empty ones."""
+        return (line for line in self.text.splitlines() if line.strip())
+
+
+def read_logs(system: Installation, agreed: LogFormat) -> list[ContainerLog]:
+    """The whole logs of every pod of the namespace, of the present containers and of those before.
+
+    Raises Unknown when one of the system's cannot be read; that of a stranger is passed over.
+    """
+    parts = {pod.name: part for part in system.profile.entries for pod in system.parts.pods(part)}
+    for job, labels in agreed.jobs.items():
+        parts |= {body["metadata"]["name"]: job for body in system.cluster.list("pods", system.namespace, labels)}
+    found = []
+    for body in system.cluster.list("pods", system.namespace):
+        name = body["metadata"]["name"]
+        part = parts.get(name, name)
+        title, own = agreed.titles.get(part, part), part in (*agreed.own, *agreed.jobs)
+        found += [ContainerLog(part, title, name, own, text) for text in _texts(system, body, name in parts)]
+    return found
+
+
+def _texts(system: Installation, body: Json, needed: bool) -> Iterator[str]:
+    name = body["metadata"]["name"]
+    for status in body.get("status", {}).get("containerStatuses", []):
+        try:
+            yield system.cluster.logs(system.namespace, name, status["name"])
+            if status.get("restartCount"):
+                yield system.cluster.logs(system.namespace, name, status["name"], previous=True)
+        except ApiError as error:
+            if needed and error.status not in (400, 404):  # not begun yet, or its log of before is gone
+                raise Unknown(f"the log of {name} cannot be read: {error}") from error
+
+
+def parsed(line: str) -> Mapping[str, Any]:
+    """The fields of a line; empty when it is no JSON object."""
+    try:
+        told = json.loads(line)
+    except ValueError:
+        return {}
+    return told if isinstance(told, dict) else {}
+
+
+@dataclass(frozen=True, slots=True)
+class FollowedRequests:
+    """Where the logs know each request, and what they tell of it."""
+
+    known: Mapping[str, Mapping[str, set[str]]]  # what was done -> entry -> events under its id
+    traced: bool
+
+    def __str__(self) -> str:
+        return "; ".join(f"{what}: {', '.join(sorted(parts)) or 'nowhere'}" for what, parts in self.known.items())
+
+
+def follow(system: Installation, day: LoggedDay) -> FollowedRequests:
+    """Looks for each request in the logs of the system's own services."""
+    known: dict[str, dict[str, set[str]]] = {what: {} for what in day.requests}
+    by_id = {request.id: what for what, request in day.requests.items()}
+    traced = False
+    for log in (one for one in read_logs(system, day.format) if one.own):
+        for line in log.lines():
+            told = parsed(line)
+            traced = traced or told.get("trace_id") == day.trace
+            if what := by_id.get(str(told.get("request_id"))):
+                known[what].setdefault(log.part, set()).add(str(told.get("event")))
+    return FollowedRequests(known, traced)
+
+
+def follower_of(system: Installation, day: LoggedDay) -> Callable[[Deadline], FollowedRequests]:
+    """The way to look for them again: a line may be late."""
+    return lambda _: follow(system, day)
+
+
+def can_be_followed(day: LoggedDay) -> ComplaintMatcher[FollowedRequests]:
+    """Matches when every service that has to do with a request knows it by its id."""
+    titles = day.format.titles
+
+    def complaints(found: FollowedRequests) -> list[str]:
+        missing = []
+        for what, request in day.requests.items():
+            known = found.known.get(what, {})
+            missing += [
+                f"{what} cannot be found in the log of {titles.get(part, part)} under its number"
+                for part in sorted(set(request.parts) - set(known))
+            ]
+            for part, events in request.events.items():
+                lacking = events - known.get(part, events)
+                missing += [f"{part}: {', '.join(sorted(lacking))} without the number of {what}"] if lacking else []
+        return missing + ([] if found.traced else ["the trace that a customer sends is not in the logs"])
+
+    return without_complaints("each request found by its number in every service that it went through", complaints)
+
+
+def name_nobody(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
+    """Matches logs without the people of a day. Raises Unknown when they do not even know what these people did."""
+
+    def complaints(logs: Sequence[ContainerLog]) -> list[str]:
+        if not day.people or not all(any(one.id in log.text for log in logs) for one in day.requests.values()):
+            raise Unknown("what the customers did is not in the logs, so nothing can be said of their names")
+        named = [log for log in logs if any(person in log.text for person in day.people)]
+        return [f"a customer is named in the log of the {log.title} ({log.pod})" for log in named]
+
+    return without_complaints("no customer in any line", complaints)
+
+
+def have_the_agreed_fields(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
+    """Matches logs of the system's own services of which every line parses and has the agreed fields."""
+    agreed, version, services = day.format, day.version, day.services
+
+    def complaints(logs: Sequence[ContainerLog]) -> list[str]:
+        own = [log for log in logs if log.own]
+        silent = sorted(set(services) - {log.part for log in own if log.text.strip()})
+        if silent:
+            raise Unknown(f"no line of {', '.join(silent)} could be read")
+        found: dict[str, int] = {}
+        for log in own:
+            for line in log.lines():
+                for text in _wrong_fields(agreed, log, line, version, services.get(log.part, "")):
+                    found[text] = found.get(text, 0) + 1
+        return [f"{text} ({times} lines)" for text, times in found.items()]
+
+    return without_complaints("every line with the agreed fields", complaints)
+
+
+_BEGINNING = 20  # characters of a line by which somebody finds it
+
+
+def _wrong_fields(agreed: LogFormat, log: ContainerLog, line: str, version: str, service: str) -> list[str]:
+    if log.part in agreed.other_lines and agreed.other_lines[log.part].match(line):
+        return []
+    told, name = parsed(line), log.title
+    if not told:
+        return [f"a line of {name} is no JSON object, it begins with {line.split()[0][:_BEGINNING]!r}"]
+    wanted = [*agreed.fields, *agreed.further_fields(log.part, str(told.get("event")))]
+    found = [f"{name}: a line {told.get('event')} lacks {key}" for key in wanted if key not in told]
+    truths = {"pod": log.pod, "service": service, "version": version}
+    found += [f"{name}: {key} is not {value}" for key, value in truths.items() if value and told.get(key) != value]
+    found += [] if told.get("level") in agreed.levels else [f"{name}: {told.get('level')} is no level"]
+    return found + ([] if _is_moment(told.get("ts")) else [f"{name}: a line without a moment"])
+
+
+def _is_moment(text: Any) -> bool:
+    try:
+        return datetime.fromisoformat(str(text)).tzinfo is not None
+    except ValueError:
+        return False

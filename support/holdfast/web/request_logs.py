@@ -1,0 +1,220 @@
+"""Questions with an id, and the logs of the parts in which that id must, or must not, be found again."""
+
+from __future__ import annotations
+
+import json
+import secrets
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import ClassVar
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown, throughout
+from holdfast.clients.http import Answer, request_id
+from holdfast.kube import ApiError
+from holdfast.scenario.inspection_results import Answers, Requests
+from holdfast.scenario.installation import Installation, Versions
+from holdfast.scenario.world import World
+
+_WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows; usually well below one
+_UNSEEN_S = 2.0  # seconds for which a question must stay unseen: a line that is to come has come by then
+_RECENT_S = 120  # seconds of log that are read: a scenario's questions are younger
+_LINES_EACH = 2  # lines of one part about one request at most: a call that fails is repeated once
+_HEALTH = "/health/"
+_NOT_FOUND = 404
+_MARK = "HTTP_STATUS:"
+
+
+@dataclass(frozen=True, slots=True)
+class CustomerRequests(Requests):
+    """Questions that were asked, by id."""
+
+    unserved: ClassVar[str] = "A customer did not reach the shop"
+    answers: Sequence[Answer]
+    known_to: Sequence[str] = ()  # parts that they must reach; empty: all behind the entrance
+
+    def trouble(self, limit: float) -> Sequence[str]:
+        """See Answers: each answered 200 "ok" by the application, in time."""
+        found = [] if self.answers else ["nobody asked"]
+        for answer in self.answers:
+            if answer.status != 200 or answer.told("status") != "ok":
+                found.append(str(answer))
+            elif answer.seconds > limit:
+                found.append(f"{answer.path} took {answer.seconds:.2f} s")
+        return found
+
+    def __str__(self) -> str:
+        return f"{len(self.answers)} questions, answered {sorted({answer.status for answer in self.answers})}"
+
+
+def ask_from_the_front(system: Installation) -> CustomerRequests:
+    """The health page under its internal name, on each published port, asked by an instance of the front.
+
+    Raises Unknown when no instance of the front is ready.
+    """
+    front, *_, serving = system.profile.site.workloads
+    pods, container = system.parts.ready_pods(front), system.profile.entry(front).container
+    if not pods:
+        raise Unknown(f"no ready instance of the {front} can ask")
+    ((service, ports),) = system.profile.entry(serving).services.items()
+    urls = [f"http://{service}:{port}{_HEALTH}" for port in sorted(ports)]
+    return CustomerRequests([_curl(system, pods[0].name, container, url) for url in urls], [serving])
+
+
+def _curl(system: Installation, pod: str, container: str, url: str) -> Answer:
+    asked = request_id(system.run)
+    command = ["curl", "-s", "-S", "--max-time", "5", "-H", f"X-Request-ID: {asked}"]
+    command += ["-w", f"\n{_MARK}%{{http_code}} %{{time_total}}", url]
+    told = system.cluster.exec(system.namespace, pod, command, container=container)
+    text, _, figures = told.stdout.rpartition(f"\n{_MARK}")
+    status, seconds = figures.split() if figures else ("0", "0")
+    return Answer("GET", url, int(status), text, {"x-request-id": asked}, float(seconds), told.stderr.strip())
+
+
+def open_as_customers(system: Installation, number: int, host: str = "") -> CustomerRequests:
+    """So many customers ask the public entrance, one after the other, for its own name or for another one."""
+    batch = f"hf-{system.run}-{secrets.token_hex(3)}"
+    name = {"Host": host} if host else {}
+    return CustomerRequests(
+        [system.way.send("GET", _HEALTH, headers={"X-Request-ID": f"{batch}-{i:03}", **name}) for i in range(number)]
+    )
+
+
+def find_nobody() -> ComplaintMatcher[CustomerRequests]:
+    """Matches when everybody was told that there is nothing under this name."""
+
+    def complaints(asked: CustomerRequests) -> list[str]:
+        found = [str(answer) for answer in asked.answers if answer.status != _NOT_FOUND]
+        return found if asked.answers else ["nobody asked"]
+
+    return without_complaints("every question answered with 404", complaints)
+
+
+def come_from(installed: Versions | None) -> ComplaintMatcher[CustomerRequests]:
+    """Matches when every answer tells the version that was delivered. Raises Unknown when nobody knows it."""
+
+    def complaints(asked: CustomerRequests) -> list[str]:
+        if installed is None or not asked.answers:
+            raise Unknown("nobody tells which version is installed, or which one answers")
+        told = [(answer.path, answer.told("version")) for answer in asked.answers]
+        wrong = [(path, version) for path, version in told if version != installed.delivered]
+        return [f"{path} tells version {version}, installed is {installed.delivered}" for path, version in wrong]
+
+    return without_complaints("every answer from the installed version", complaints)
+
+
+@dataclass(frozen=True, slots=True)
+class RequestLogs:
+    """Which of the questions each living instance has in its log."""
+
+    wanted: frozenset[str]
+    by_pod: Mapping[str, Mapping[str, frozenset[str]]]  # part -> pod -> ids
+    most: Mapping[str, int] = field(default_factory=dict)  # part -> lines under the id that stands in most of them
+
+    def known_to(self, part: str) -> frozenset[str]:
+        """The ids that any instance of a part knows."""
+        return frozenset(one for ids in self.by_pod[part].values() for one in ids)
+
+    def __str__(self) -> str:
+        counts = [f"{pod} {len(ids)}" for pods in self.by_pod.values() for pod, ids in pods.items()]
+        return f"of {len(self.wanted)} questions known to: {', '.join(counts)}"
+
+
+def read_request_logs(system: Installation, asked: Answers, parts: Iterable[str]) -> RequestLogs:
+    """Looks for the questions in the recent logs of all ready instances of these parts."""
+    found, most = {}, {}
+    for part in parts:
+        container = system.profile.entry(part).container
+        pods = [pod.name for pod in system.parts.ready_pods(part)]
+        lines = {pod: _lines_by_id(system, pod, container, asked.ids) for pod in pods}
+        found[part] = {pod: frozenset(counts) for pod, counts in lines.items()}
+        most[part] = max(sum(lines.values(), Counter()).values(), default=0)
+    return RequestLogs(asked.ids, found, most)
+
+
+def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozenset[str]) -> Counter[str]:
+    try:
+        text = system.cluster.logs(system.namespace, pod, container, since_s=_RECENT_S)
+    except ApiError as error:
+        raise Unknown(f"the log of {pod} cannot be read: {error}") from error
+    return Counter(one for one in _request_ids(text) if one in wanted)
+
+
+def _request_ids(text: str) -> list[str]:
+    found = []
+    for line in text.splitlines():
+        if '"request_id"' in line:
+            try:
+                found.append(str(json.loads(line).get("request_id")))
+            except ValueError:
+                continue  # a line that was cut, or is not ours
+    return found
+
+
+def know_every_question() -> ComplaintMatcher[RequestLogs]:
+    """Matches when each part knows every question."""
+
+    def complaints(logs: RequestLogs) -> list[str]:
+        found = []
+        for part in logs.by_pod:
+            if missing := logs.wanted - logs.known_to(part):
+                if (lines := logs.most.get(part, 0)) > _LINES_EACH:
+                    found.append(f"requests were logged under another customer's number: one stands in {lines} lines")
+                found.append(f"{len(missing)} of {len(logs.wanted)} requests are not in the log of the {part}")
+        return found
+
+    return without_complaints("every request in the logs", complaints)
+
+
+def every_instance_served() -> ComplaintMatcher[RequestLogs]:
+    """Matches when every ready instance of each part knows at least one of the questions."""
+
+    def complaints(logs: RequestLogs) -> list[str]:
+        found = [f"{part} has no ready instance" for part, pods in logs.by_pod.items() if not pods]
+        idle = [pod for pods in logs.by_pod.values() for pod, ids in pods.items() if not ids]
+        return found + [f"{pod} has served none of {len(logs.wanted)}" for pod in idle]
+
+    return without_complaints("at least one request served by every ready instance", complaints)
+
+
+def know_no_question() -> ComplaintMatcher[RequestLogs]:
+    """Matches when no instance knows any of the questions."""
+
+    def complaints(logs: RequestLogs) -> list[str]:
+        return [f"{part} has seen the question" for part in logs.by_pod if logs.known_to(part)]
+
+    return without_complaints("the question in no log", complaints)
+
+
+def demand_known(world: World) -> None:
+    """Raises Broken unless the logs of all parts that the questions must reach come to know every one."""
+    asked = world.things.get(CustomerRequests)
+    wanted, known = asked.known_to or _behind(world), know_every_question()
+    reason = "A request has not reached the application, or is not in its log"
+    world.eventually(lambda _: read_request_logs(world.installation, asked, wanted), known, _WRITTEN_S, reason)
+
+
+def demand_spread(world: World) -> None:
+    """Raises Broken unless every ready instance behind the entrance has served one of the questions."""
+    asked, parts = world.things.get(CustomerRequests), _behind(world)
+    served, reason = every_instance_served(), "An instance stands idle while customers come"
+    world.eventually(lambda _: read_request_logs(world.installation, asked, parts), served, _WRITTEN_S, reason)
+
+
+def demand_unknown(world: World) -> None:
+    """Raises Broken when a question turns up in the logs of a part behind the entrance."""
+    asked = world.things.get(CustomerRequests)
+    reason = "A request under an unknown name has reached the shop"
+    throughout(
+        lambda _: read_request_logs(world.installation, asked, _behind(world)),
+        know_no_question(),
+        _UNSEEN_S,
+        reason,
+        every=1.0,
+    )
+
+
+def _behind(world: World) -> Sequence[str]:
+    """The parts through which every request of a customer goes."""
+    return list(world.installation.profile.site.workloads)

@@ -1,0 +1,300 @@
+"""Releases: a new version that is rolled out under customers' eyes, and one that cannot work."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.clients.answers import cause_of
+from holdfast.faults.base import Injection
+from holdfast.faults.releases import Released, rolled_out
+from holdfast.kube import Json
+from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.report.attach import attach_table
+from holdfast.scenario.fault_injection import Injector, injector
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+from holdfast.workloads.hung_instance import in_service
+from holdfast.workloads.replacement import begin_to_count
+
+_TAKEN_BACK_S = 400.0  # seconds after which the janitor takes a release back, also when the suite has died
+_NEXT_S = 300.0  # seconds until the next workload of a website may be released
+_ANSWER_S = 3.0  # seconds for one answer of an instance
+_LOOK_EVERY_S = 0.5  # seconds between two looks at who serves
+_STUCK = "ProgressDeadlineExceeded"
+_COMPLETE = "NewReplicaSetAvailable"
+_VERSION_LABEL = "app.kubernetes.io/version"
+_RELEASED = "holdfast.dev/released"  # annotation by which instances are made anew, as `kubectl rollout restart` does it
+_NEW = "2.0.0"  # the version that a release brings: another one than the shop is installed with
+# What makes a version one that cannot work, by the words of the feature.
+_DEFECTS: Mapping[str, Callable[[str], Json]] = {  # from the present image
+    "a program that cannot be downloaded": lambda image: {"image": missing_image(image)},
+    "a wrong database address": lambda _: {"env": [{"name": "POSTGRES_HOST", "value": "nowhere.invalid"}]},
+}
+
+
+@dataclass(slots=True)
+class Release:
+    """A release under way."""
+
+    system: Installation
+    injection: Injection
+    at: float  # on the suite's clock, before it began
+    old: Sequence[Pod]  # instances of before
+    desired: int
+    version: str  # that instances are to report; empty where nobody tells them, and for one that cannot work
+    part: str = ""  # the workload; empty: the application
+    works: bool = True  # False: it never becomes complete, and is in effect until it is taken back
+
+
+@dataclass(frozen=True, slots=True)
+class Rollout:
+    """The Deployment and its instances at one moment."""
+
+    body: Json
+    pods: Sequence[Pod]
+    serving: frozenset[str]  # addresses in service
+
+    @property
+    def reason(self) -> str:
+        """What the cluster reports of the release."""
+        conditions = self.body.get("status", {}).get("conditions", [])
+        return next((str(one.get("reason", "")) for one in conditions if one["type"] == "Progressing"), "")
+
+    @property
+    def gap(self) -> list[str]:
+        """The setting by which nobody serves for a while in every release, if it is set so."""
+        setting = gap_in_rollout(self.body)
+        return [f"all old instances are ended before a new one starts ({setting})"] if setting else []
+
+    def __str__(self) -> str:
+        return f"{self.reason}; {', '.join(map(str, self.pods))}"
+
+
+def release(world: World, part: str = "") -> Release:
+    """Rolls out the same application, or another workload, under another version.
+
+    Where the scenario speaks of a website, everything that serves it is made anew, from the inside outwards.
+    """
+    system = world.installation
+    if world.subject not in system.profile.web:
+        change = {"env": [{"name": system.version_setting, "value": _NEW}]}
+        return _roll_out(world, f"version {_NEW}", _changed(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part)
+    anew = {"metadata": {"annotations": {_RELEASED: system.run}}}
+    *first, last = reversed(system.serving)
+    for part in first:
+        world.things.put(_roll_out(world, "the same version", anew, part=part))
+        demand_complete(world, _NEXT_S)
+    return _roll_out(world, "the same version", anew, part=last)
+
+
+def release_defect(defect: str, world: World) -> Release:
+    """Rolls out a version that cannot work."""
+    system = world.installation
+    name = system.profile.entry(system.application).container
+    containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
+    image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
+    story = _roll_out(world, f"a version with {defect}", _changed(system, _DEFECTS[defect](image), {}))
+    return replace(story, works=False)
+
+
+def missing_image(image: str) -> str:
+    """An image of the same repository that nobody can publish: under a name, a stranger could have his program run."""
+    repository = re.sub(r"(:[^:/@]+)?(@.*)?$", "", image, count=1)
+    return f"{repository}@sha256:{'0' * 64}"  # the length of a digest
+
+
+def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
+    """What can be released, by the words of the features; `parts` are the names of what has instances."""
+    return {
+        "a new version": release,
+        **{f"a new version of the {part}": partial(release, part=part) for part in parts},
+        **{f"a version with {defect}": partial(release_defect, defect) for defect in _DEFECTS},
+    }
+
+
+def _changed(system: Installation, container: Json, labels: Json, part: str = "") -> Json:
+    """How the instances of a workload, of the application unless another is named, are described otherwise."""
+    name = system.profile.entry(part or system.application).container
+    return {"metadata": {"labels": labels}, "spec": {"containers": [{"name": name, **container}]}}
+
+
+def _roll_out(world: World, what: str, change: Json, version: str = "", part: str = "") -> Release:
+    system, traffic = world.installation, world.traffic
+    name = part or system.application
+    entry = system.profile.entry(name)
+    if entry.kind != "Deployment":
+        raise Unknown(f"the {name} is a {entry.kind}: a release of one is not known")
+    begin_to_count(world)
+    old, state = system.parts.ready_pods(name), system.parts.state(name)
+    ready, at = injector(world), SYSTEM_CLOCK.now()
+    fault = Released(system.namespace, entry.name, change, what, _TAKEN_BACK_S)
+    injection = ready.inject(fault, [traffic.run], [])
+    return Release(system, injection, at, old, state.wanted, version, name)
+
+
+def look_at(system: Installation, part: str = "") -> Rollout:
+    """The release of a workload, of the application unless another is named, as it stands."""
+    name = part or system.application
+    body = system.cluster.get("deployments", system.profile.entry(name).name, system.namespace)
+    return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)))
+
+
+def _pause(deadline: Deadline) -> None:
+    SYSTEM_CLOCK.sleep(deadline.left(at_most=_LOOK_EVERY_S))
+
+
+def demand_complete(world: World, limit: float) -> None:
+    """Raises Broken unless the release is reported complete in time and every instance reports its version."""
+    story = world.things.get(Release)
+    reason = f"A release was not complete within {limit:g} s"
+
+    def look(_: Deadline) -> Rollout:
+        seen = look_at(story.system, story.part)
+        if seen.reason == _STUCK:  # it will not become complete any more
+            raise Broken(f"{reason}.\nSeen:      {'; '.join([*_troubles(story, seen), f'it is reported {_STUCK}'])}")
+        return seen
+
+    def complaints(seen: Rollout) -> list[str]:
+        ready = seen.reason == _COMPLETE and rolled_out(seen.body)
+        return [] if ready else [*_troubles(story, seen), f"it is reported {seen.reason or 'nothing'}"]
+
+    matcher: ComplaintMatcher[Rollout] = without_complaints("the release reported complete", complaints)
+    world.eventually(look, matcher, max(0.0, limit - (SYSTEM_CLOCK.now() - story.at)), reason)
+    _attach("The release was complete", limit, story)
+
+
+def _troubles(story: Release, seen: Rollout) -> list[str]:
+    known = {pod.uid for pod in story.old}
+    return [f"replacement pod {pod.trouble}" for pod in seen.pods if pod.uid not in known and pod.trouble]
+
+
+@dataclass(frozen=True, slots=True)
+class Versions:
+    """What each instance says its version is."""
+
+    told: Mapping[str, str]
+    desired: int
+    old: Sequence[str]  # instances of before that are still in service
+
+
+def versions(world: World) -> Versions:
+    """Asks every instance that is in service."""
+    story, system = world.things.get(Release), world.installation
+    pods = system.parts.ready_pods(system.application)
+    answers = {pod.name: system.instance(pod).send("GET", system.version_page, within=_ANSWER_S) for pod in pods}
+    told = {name: str(one.told("version") or cause_of(one)) for name, one in answers.items()}
+    serving, before = in_service(system), {pod.uid for pod in story.old}
+    desired = system.parts.state(system.application).wanted
+    return Versions(told, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
+
+
+def all_report(version: str) -> ComplaintMatcher[Versions]:
+    """Matches when the desired number of instances reports this version and none of before is left."""
+
+    def complaints(seen: Versions) -> list[str]:
+        found = [f"{name} reports {told}" for name, told in seen.told.items() if told != version]
+        found += [f"{len(seen.told)} of {seen.desired} instances"] if len(seen.told) < seen.desired else []
+        return found + [f"{name} of the former version still serves" for name in seen.old]
+
+    return without_complaints(f"every instance in version {version}", complaints)
+
+
+def demand_stuck(world: World, limit: float) -> None:
+    """Raises Broken unless the release is reported as stuck in time, every old instance serving at every look."""
+    story, system = world.things.get(Release), world.installation
+
+    def look(_: Deadline) -> Rollout:
+        seen = look_at(story.system, story.part)
+        missing = _not_serving(story, seen)
+        if missing:
+            causes = _blind_service(system, story, seen)
+            raise Broken("\n".join(["A release that cannot work has taken over.", *causes, *missing]))
+        return seen
+
+    matcher: ComplaintMatcher[Rollout] = without_complaints(
+        "the release reported as stuck",
+        lambda seen: [] if seen.reason == _STUCK else [f"it is reported {seen.reason or 'nothing'}"],
+    )
+    reason = f"A release that cannot work was not reported as stuck within {limit:g} s"
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.at))
+    world.eventually(look, matcher, left, reason, pause=_pause)
+    _attach("The release was reported as stuck", limit, story)
+
+
+def _attach(what: str, limit: float, story: Release) -> None:
+    rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - story.at:.1f} s")]
+    attach_table(what, ["figure", "value"], [*rows, ("release", story.injection.proof)])
+
+
+def _not_serving(story: Release, seen: Rollout) -> list[str]:
+    """Old instances that are missing, restarted or out of service, if fewer than desired are left."""
+    now = {pod.uid: pod for pod in seen.pods if pod.ready and not pod.leaving and pod.ip in seen.serving}
+    well = [pod for pod in story.old if pod.uid in now and now[pod.uid].restarts == pod.restarts]
+    wanted = min(story.desired, int(seen.body["spec"].get("replicas", 1)))  # the autoscaler may have taken one back
+    if len(well) >= wanted:
+        return []
+    gone = ", ".join(pod.name for pod in story.old if pod not in well)
+    return [*seen.gap, f"{len(well)} of {wanted} old instances serve ({gone} do not)"]
+
+
+def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[str]:
+    """New instances that are sent requests although they cannot work."""
+    known = {pod.uid for pod in story.old}
+    new = [pod for pod in seen.pods if pod.uid not in known and pod.ip in seen.serving]
+    answers = {pod.name: system.instance(pod).send("GET", system.ready_page, within=_ANSWER_S) for pod in new}
+    bad = [f"{name} ({cause_of(one)})" for name, one in answers.items() if one.status != 200]
+    return [f"instances receive requests although they do not answer: {', '.join(bad)}"] if bad else []
+
+
+def take_back(world: World) -> None:
+    """Puts the former version back, as its owner would."""
+    injector(world).end(world.things.get(Release).injection)
+
+
+def open_releases(world: World) -> list[Injection]:
+    """Those of the scenario that have not been taken back, the last one first."""
+    made = world.things.find(Injector)
+    return [one for one in reversed(made.open) if isinstance(one.fault, Released)] if made else []
+
+
+def is_stuck(world: World) -> bool:
+    """Whether a version that cannot work has been released and is still there."""
+    story = world.things.find(Release)
+    return story is not None and not story.works and story.injection in open_releases(world)
+
+
+def released_parts(world: World) -> Sequence[str]:
+    """The workloads that the scenario has released: all that serve a website, if it speaks of one."""
+    story, system = world.things.find(Release), world.installation
+    if story is None:
+        return []
+    return system.serving if story.works and world.subject in system.profile.web else [story.part]
+
+
+def under_way(world: World) -> list[str]:
+    """The rollouts of the scenario, forwards or back, that are not complete yet."""
+    seen = {part: look_at(world.installation, part) for part in released_parts(world)}
+    return [f"the {part} is being rolled out: {one}" for part, one in seen.items() if not rolled_out(one.body)]
+
+
+def demand_no_remains(world: World) -> None:
+    """Raises Broken unless only the instances of before are there, unharmed, as if nothing had been released."""
+    story, system = world.things.get(Release), world.installation
+
+    def complaints(seen: Rollout) -> list[str]:
+        known = {pod.uid for pod in story.old}
+        new = [pod.name for pod in seen.pods if pod.uid not in known]
+        found = [f"{', '.join(new)} of the release are still there"] if new else []
+        found += _not_serving(story, seen)
+        whole = rolled_out(seen.body) and seen.reason == _COMPLETE
+        return found if whole else [*found, f"the former version is reported {seen.reason or 'nothing'}"]
+
+    matcher: ComplaintMatcher[Rollout] = without_complaints("only the instances of before, unharmed", complaints)
+    within = world.suite.limits.settle
+    world.eventually(lambda _: look_at(system), matcher, within, "Something of a release that was taken back remains")

@@ -1,0 +1,139 @@
+"""Forgotten passwords, and the mailed codes that replace them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast.base.expect import expect
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clients.http import Answer, Call
+from holdfast.report.redaction import REDACTOR
+from holdfast.scenario.refusals import Asked, Attempt, Tried, mistakes_of
+from holdfast.scenario.world import World
+from holdfast_examples.bud_stack.binding import checks, stored
+from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
+from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted, nothing_wrong
+from holdfast_examples.bud_stack.binding.platform import BudStack, Person, new_password, platform_of
+from holdfast_examples.bud_stack.binding.work import messages
+
+_MAILS = 5  # that one account gets until its password was changed
+
+
+def _asking(who: Person) -> Call:
+    return Call("POST", "/users/reset-password", {"email": who.email})
+
+
+def _replacing(code: str, password: str = "") -> Call:
+    new = password or new_password()
+    return Call(
+        "POST", "/users/reset-password-with-token", {"token": code, "new_password": new, "confirm_password": new}
+    )
+
+
+def codes_for(system: BudStack, who: Person) -> list[str]:
+    """Those that were mailed, the newest first."""
+    found = [json.loads(text)["data"]["token"] for text in messages.latest(system, messages.MAILS) if who.email in text]
+    REDACTOR.register(*found)
+    return found
+
+
+def _code(system: BudStack, who: Person) -> str:
+    """A new one. Raises Broken when none comes."""
+    before = codes_for(system, who)
+    system.surely(_asking(who))
+    new = [code for code in codes_for(system, who) if code not in before]
+    expect([] if new else ["no mail has come"], nothing_wrong("a mail with a code"), "A customer got no code")
+    return new[0]
+
+
+@dataclass(frozen=True, slots=True)
+class Forgetful:
+    """Who has asked for a code beside the customer."""
+
+    others: Mapping[str, Person]
+
+
+def _ask_for_three(system: BudStack) -> None:
+    known, others = (
+        system.customer,
+        {"an unknown address": system.visitor(), "a deleted account": sessions.former(system)},
+    )
+    answers = system.ask_all([_asking(who) for who in (known, *others.values())], 1)
+    system.world.things.put(Asked("Asking for a code", answers))
+    system.world.things.put(Forgetful(others))
+
+
+def wrong_mails(system: BudStack, asked: Forgetful) -> list[str]:
+    """Unless the customer has one, and nobody else."""
+    found = [f"{what} got a mail" for what, who in asked.others.items() if codes_for(system, who)]
+    return found + ([] if (own := len(codes_for(system, system.customer))) == 1 else [f"the customer got {own} mails"])
+
+
+def _replace(system: BudStack) -> None:
+    """With a session open; the old password is tried afterwards."""
+    who, new = system.customer, new_password()
+    old, call = system.logging_in(who), _replacing(_code(system, who), new)
+    sessions.withdraw(system, lambda _: call)
+    who.password = new
+    signing_up.confirmed(system, who)
+    system.world.things.put(Attempt("The old password", [Tried("the old password", system.ask(old))]))
+
+
+def _ask_too_often(system: BudStack) -> None:
+    *allowed, last = system.ask_all([_asking(system.customer)] * (_MAILS + 1), 1)
+    checks.demand_worked(allowed)
+
+    def changes() -> list[str]:
+        return [] if (mails := len(codes_for(system, system.customer))) == _MAILS else [f"{mails} mails were sent"]
+
+    attempted(system.world, "The sixth mail", [Tried("the sixth mail", last)], changes)
+
+
+STRANGER = {"asks for codes for the customer, an unknown address and a deleted account": _ask_for_three}
+CUSTOMER = {"replaces the password with a mailed code": _replace, "asks for six codes": _ask_too_often}
+
+
+def _used(system: BudStack, who: Person) -> Call:
+    system.surely(_replacing(code := _code(system, who)))
+    return _replacing(code)
+
+
+def _followed(system: BudStack, who: Person) -> Call:
+    earlier, _ = _code(system, who), _code(system, who)
+    return _replacing(earlier)
+
+
+def _expired(system: BudStack, who: Person) -> Call:
+    code = _code(system, who)
+    sessions.await_own_time(system, SYSTEM_CLOCK.now() + system.own.protection.code_s)
+    return _replacing(code)
+
+
+# -> the call that has it, and what its refusal must name.
+_MISTAKES: Mapping[str, tuple[Callable[[BudStack, Person], Call], str]] = {
+    "a code that was used": (_used, "reset_refused"),
+    "a code that was followed by a newer one": (_followed, "reset_refused"),
+    "a code that has expired": (_expired, "reset_refused"),
+    "a weak password": (lambda system, who: _replacing(_code(system, who), "password"), "new_password"),
+}
+
+
+def with_mistakes(world: World, table: Any) -> Attempt:
+    """Another customer for each of the table; each tries at once, so that no code ends by its age meanwhile."""
+    system, tried, changed = platform_of(world), [], list[str]()
+    for name in mistakes_of(table, _MISTAKES):
+        make, named = _MISTAKES[name]
+        call = make(system, system.new_customer())
+        changes = stored.watch(system)
+        twice = f"a one-time code worked twice: {name}" if make is _used else ""
+        tried.append(Mistaken(name, system.ask(call), twice, named))
+        changed += changes()
+
+    def corrected() -> Sequence[Answer]:
+        return [system.ask(_replacing(_code(system, system.new_customer())))]
+
+    checks.allow(world, checks.CORRECTED, lambda: not_accepted(corrected()))
+    return attempted(world, "Replacing a password", tried, lambda: changed)

@@ -1,0 +1,67 @@
+"""What only the features of the platform for models say: for each kind of gap the words, and what they stand for."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from holdfast_examples.bud_stack.binding import checks, customers, health, reasons, sidecars
+from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, rights, secrecy, sessions, signing_up
+from holdfast_examples.bud_stack.binding.questions import asking, refused, usage
+from holdfast_examples.bud_stack.binding.work import (
+    messages,
+    mistakes,
+    operating,
+    orders,
+    progress,
+    suggestions,
+    troubles,
+)
+
+# Words that stand for themselves are listed without a meaning.
+WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
+    "Subject": {"the health of the platform": health.look_up},
+    "Subjects": {"the sidecars": sidecars.look_up},
+    "Doing": list(customers.DOING),
+    "Reason": list(reasons.REASONS),
+    "Thing": {"account": signing_up.Account},
+    "Trial": {
+        "a visitor signs up once": signing_up.with_mistakes,
+        "a customer replaces the password once": passwords.with_mistakes,
+        "somebody logs in once": sessions.log_in_wrongly,
+        "somebody shows a session at three protected pages once": sessions.open_pages,
+        "somebody shows a renewal code once": sessions.renew_falsely,
+        "the operator sends the form for a model once": mistakes.in_model_form,
+        "the operator sends the form for a cluster once": mistakes.in_cluster_form,
+        "somebody tries every address of the gateway once": refused.with_wrong_keys,
+        "the customer asks one question": refused.with_mistakes,
+    },
+    "OfVisitor": {**signing_up.DEEDS, **rights.VISITOR},
+    "OfCustomer": {
+        **sessions.DEEDS,
+        **passwords.CUSTOMER,
+        **refused.DEEDS,
+        "asks a question": asking.ask_each_model,
+        "asks twenty questions, and the model fails on some": asking.ask_many,
+        "looks at the usage": usage.look_at,
+        "logs in, renews the session, and uses a new key while a cluster is added": secrecy.use_secrets,
+    },
+    "OfStranger": {
+        **guessing.DEEDS,
+        **passwords.STRANGER,
+        **rights.STRANGER,
+        "cancels the work": lambda system: operating.cancel(system, system.new_customer()),
+        "sends the next step of the customer's form": mistakes.go_on_as_stranger,
+    },
+    "OfOperator": {
+        **operating.DEEDS,
+        "deletes the account of the customer": sessions.delete_account,
+        "chooses the cluster for one user more than it has room for": suggestions.overfill,
+    },
+    "Order": {**orders.MODELS, **orders.OTHERS},
+    "Proviso": checks.PROVISOS,
+    "Milestone": progress.MILESTONES,
+    "Cause": progress.CAUSES,
+    "Messages": messages.MESSAGES,
+    "Wish": suggestions.WISHES,
+    "Truth": troubles.STATES,
+}

@@ -1,0 +1,141 @@
+"""Messages of progress that come again, late, or cannot be read; and whether every genuine one has arrived."""
+
+from __future__ import annotations
+
+import json
+import uuid
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.world import World
+from holdfast_examples.bud_stack.binding import stored
+from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
+from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
+from holdfast_examples.bud_stack.binding.work import progress, troubles
+from holdfast_examples.bud_stack.binding.work.forms import Work
+
+PROGRESS, USAGE, MAILS, SET_ASIDE = "budAppMessages", "budMetricsInferences", "budNotifyMessages", "poisonMessages"
+_LATEST = "500"  # entries of a stream: some minutes of everybody's work
+_HANDLED_S = 15.0  # seconds until a message is handled, also if it has to come three times
+_ARRIVED = "SELECT event_id, event, status FROM workflow_event WHERE workflow_id = %s"
+
+
+def latest(system: BudStack, topic: str) -> list[str]:
+    """The messages of a topic, the newest first."""
+    entries = system.in_cache(["XREVRANGE", topic, "+", "-", "COUNT", _LATEST])[0]
+    return [dict(zip(fields[::2], fields[1::2], strict=True)).get("data", "") for _, fields in entries]
+
+
+def _send(system: BudStack, texts: Iterable[str]) -> None:
+    system.in_cache(*(["XADD", PROGRESS, "*", "data", text] for text in texts))
+
+
+def told(workflow: str, event: str, status: str, **result: Any) -> dict[str, Any]:
+    """A message as the cluster service sends it, under an id of its own."""
+    content = {"title": event, "message": "Sent by the acceptance tests", "status": status, "result": result}
+    payload = {
+        "category": "internal",
+        "event": event,
+        "workflow_id": workflow,
+        "source": "budcluster",
+        "content": content,
+    }
+    return {"id": str(uuid.uuid4()), "data": {"notification_type": "event", "payload": payload}}
+
+
+def ending(workflow: str, status: str) -> dict[str, Any]:
+    """The last message of a model or a cluster, with everything that it needs to count."""
+    made = {"id": str(uuid.uuid4()), "url": "http://127.0.0.1:1", "namespace": "nowhere"}
+    return told(workflow, "results", status, steps={}, cpu_count=1, total_nodes=1, available_nodes=1, **made)
+
+
+def _earlier(system: BudStack, work: Work) -> list[dict[str, Any]]:
+    """The newest first; each with its old id, and with a new one, which only the order of the states can stop."""
+    found = [json.loads(text) for text in latest(system, PROGRESS) if work.id in text]
+    if not found:
+        raise Unknown("no message of the work is found that could be sent again")
+    return [one | {"id": name} for one in found for name in (one["id"], str(uuid.uuid4()))]
+
+
+def _deliver(make: Callable[[BudStack, Work], list[dict[str, Any]]]) -> Callable[[BudStack], None]:
+    def deliver(system: BudStack) -> None:
+        (work,) = progress.the_work(system)
+        sent, watched = make(system, work), stored.watch(system)
+        _send(system, [json.dumps(one) for one in sent])
+
+        def look(_: Deadline) -> list[str]:
+            return sorted({one["id"] for one in sent} - {row["event_id"] for row in system.rows(_ARRIVED, work.id)})
+
+        def changes() -> list[str]:
+            return [f"something finished or still in use was changed; {text}" for text in watched()]
+
+        try:
+            system.world.eventually(look, nothing_wrong("all handled"), _HANDLED_S, "Messages must arrive", pause=often)
+        except Broken as broken:
+            raise Unknown(str(broken)) from broken  # what has not arrived cannot have been passed over
+        system.world.things.put(Attempt("A message that does not count", (), changes))
+
+    return deliver
+
+
+@dataclass(frozen=True, slots=True)
+class Unreadable:
+    """A message that nobody can make sense of."""
+
+    mark: str
+
+
+def _unreadable(system: BudStack) -> None:
+    """It speaks of the work, so that it could do harm."""
+    (work,) = progress.the_work(system)
+    mark, changes = system.unique(), stored.watch(system)
+    _send(system, map(json.dumps, [told(work.id, "results", f"{mark}?"), {"id": mark, "data": '{"payl'}]))
+    system.world.things.put(Unreadable(mark))
+    system.world.things.put(Attempt("An unreadable message", (), changes))
+
+
+MESSAGES: Mapping[str, Callable[[BudStack], None]] = {
+    "every earlier message again, the newest first": _deliver(_earlier),
+    "a late message of success": _deliver(lambda _, work: [ending(work.id, progress.COMPLETED)]),
+    "every earlier message again, and a late one of failure": _deliver(
+        lambda system, work: [*_earlier(system, work), ending(work.id, progress.FAILED)]
+    ),
+    "two unreadable messages": _unreadable,
+}
+
+
+def not_set_aside(system: BudStack, sent: Unreadable) -> list[str]:
+    """Unless both are where somebody can look at them."""
+    aside = sum(sent.mark in text for text in latest(system, SET_ASIDE))
+    return [] if aside >= 2 else [f"{aside} of the two are among those that were set aside"]
+
+
+def demand_set_aside(world: World, limit: float) -> None:
+    """Raises Broken unless the unreadable messages are set aside in time."""
+    system, sent = platform_of(world), world.things.get(Unreadable)
+    reason = "An unreadable message was not set aside"
+    world.eventually(lambda _: not_set_aside(system, sent), nothing_wrong("both set aside"), limit, reason)
+
+
+def missing(system: BudStack) -> list[str]:
+    """The messages of the work that the application has not stored, and work that it does not show as completed."""
+    (work,) = progress.the_work(system)
+    there = {(row["event"], row["status"]) for row in system.rows(_ARRIVED, work.id)}
+    due = [
+        *((step, status) for step in progress.STEPS[work.kind] for status in ("STARTED", "COMPLETED")),
+        ("results", "COMPLETED"),
+    ]
+    progress.look_at(system, [work])
+    found = [f"a message was lost: {step} {status}" for step, status in due if (step, status) not in there]
+    return found + ([] if work.now.status == progress.DONE else [f"the work is {work.now}"])
+
+
+def demand_all_arrived(world: World, limit: float) -> None:
+    """Raises Broken unless every step is there so many seconds after the failure has ended."""
+    system = platform_of(world)
+    troubles.sit_out(world)
+    reason = f"Not every step was reported {limit:g} s after the failure"
+    world.eventually(lambda _: missing(system), nothing_wrong("every message of every step"), limit, reason)

@@ -1,0 +1,119 @@
+"""Forms with a mistake, each in a step that would be good without it."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import yaml
+
+from holdfast.clients.http import Call
+from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.world import World
+from holdfast_examples.bud_stack.binding import checks, stored
+from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted
+from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
+from holdfast_examples.bud_stack.binding.work import forms, orders, progress, targets, troubles
+from holdfast_examples.bud_stack.binding.work.forms import Work
+
+ACCEPTED = "invalid input was accepted"
+Mistake = tuple[Callable[[BudStack, Work], Call], str]  # the step that has it, and what its refusal must name
+
+
+def _wish(named: str, **wrong: Any) -> Mistake:
+    return lambda system, work: forms.wishing(system, work, **wrong), named
+
+
+def _cluster_away(system: BudStack, work: Work) -> Call:
+    troubles.lock_out(system.world)
+    troubles.demand_shown(system.world, troubles.STATES["the cluster is shown as not available"], progress.USUAL_S)
+    return forms.choosing(system, work, forms.shown_cluster(system, orders.the_cluster(system))["cluster_id"])
+
+
+# Each number is just beyond what the platform allows.
+_OF_MODELS: Mapping[str, Mistake] = {
+    "a name that is taken": (
+        lambda system, work: forms.wishing(system, work, name=orders.the_model(system).name.upper()),
+        "name_taken",
+    ),
+    "an empty name": _wish("endpoint_name", name=""),
+    "a name with a slash": _wish("endpoint_name", name="one/two"),
+    "a name of 101 characters": _wish("endpoint_name", name="a" * 101),
+    "no users": _wish("concurrent_requests", users=0),
+    "answers that are too long": _wish("avg_sequence_length", avg_sequence_length=200_001),
+    "questions of a negative length": _wish("avg_context_length", avg_context_length=-1),
+    "a first word after more than a minute": _wish("ttft", ttft=[1, 60_001]),
+    "more than 1000 words a second": _wish("per_session_tokens_per_sec", per_session_tokens_per_sec=[0, 1001]),
+    "an answer after more than ten minutes": _wish("e2e_latency", e2e_latency=[0, 601]),
+    "a cluster that is away": (_cluster_away, "cluster_unavailable"),
+    "a step that the form does not have": (
+        lambda system, work: system.by(system.operator, forms.DEPLOYING, forms.step(work, 7)),  # it has six
+        "step_number",
+    ),
+}
+
+
+def _good_file() -> str:
+    """Nobody will open it."""
+    return targets.access_file("https://cluster.example.com", "models", "", secrets.token_hex(16))
+
+
+def _file(named: str, text: str | None = None, name: str = "cluster.yaml", without: str = "") -> Mistake:
+    def step(system: BudStack, work: Work) -> Call:
+        rest = {key: value for key, value in yaml.safe_load(_good_file()).items() if key != without}
+        return forms.giving_access(system, work, yaml.safe_dump(rest) if text is None else text, name)
+
+    return step, named
+
+
+_OF_CLUSTERS: Mapping[str, Mistake] = {
+    "an access file that cannot be read": _file("cannot be read", "{ not: [closed"),
+    "an empty access file": _file("is empty", ""),
+    "an access file that names no cluster": _file("names no cluster", without="clusters"),
+    "an access file that names no user": _file("names no user", without="users"),
+    "a file of another kind": _file("another ending", name="cluster.pdf"),
+}
+
+
+def _try(system: BudStack, work: Work, known: Mapping[str, Mistake], table: Any, good: Call) -> Attempt:
+    calls = {name: known[name][0](system, work) for name in mistakes_of(table, known)}
+    changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
+    tried = [
+        Mistaken(name, answer, f"{ACCEPTED}: {name}", known[name][1])
+        for name, answer in zip(calls, answers, strict=True)
+    ]
+    checks.allow(system.world, checks.CORRECTED, lambda: not_accepted([system.ask(good)]))
+    return attempted(system.world, "A form with a mistake", tried, changes)
+
+
+def in_model_form(world: World, table: Any) -> Attempt:
+    """Each mistake of the table, in the same form."""
+    system = platform_of(world)
+    work = forms.begin_model(system, system.customer)
+    return _try(system, work, _OF_MODELS, table, forms.wishing(system, work))
+
+
+def in_cluster_form(world: World, table: Any) -> Attempt:
+    """Each mistake of the table, in the same form."""
+    system = platform_of(world)
+    work = forms.begin_cluster(system)
+    return _try(system, work, _OF_CLUSTERS, table, forms.giving_access(system, work, _good_file()))
+
+
+def go_on_as_stranger(system: BudStack) -> None:
+    """Another customer sends the next step of a form."""
+    work = forms.begin_model(system, system.customer, by=system.customer)
+    call, changes = system.by(system.new_customer(), forms.DEPLOYING, forms.step(work, 2)), stored.watch(system)
+    tried = Tried("the step", system.ask(call), "a stranger could read or change what belongs to another customer")
+    attempted(system.world, "The step of a stranger", [tried], changes)
+    own = system.by(system.customer, forms.DEPLOYING, forms.step(work, 2))
+    checks.allow(system.world, checks.OWNER, lambda: not_accepted([system.ask(own)]))
+
+
+def choose_anyway(system: BudStack) -> Attempt:
+    """The operator chooses the cluster for another model, however it is."""
+    work, cluster = forms.begin_model(system, system.customer), forms.shown_cluster(system, orders.the_cluster(system))
+    system.surely(forms.wishing(system, work))
+    answer = system.ask(forms.choosing(system, work, cluster["cluster_id"]))
+    return Attempt("Choosing the cluster", [Tried("the choice", answer)])

@@ -1,0 +1,1 @@
+"""What the bindings of several example systems share."""

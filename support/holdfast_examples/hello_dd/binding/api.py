@@ -1,0 +1,91 @@
+"""The store's interface: what customers, managers and its own staff ask, each as one call that is still to be made."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from holdfast.clients.http import Call
+
+# The services behind the gateway, as profiles and as the store's own answers call them.
+BEHIND = {"stock service": "inventory", "price service": "pricing"}
+CURRENCY = "USD"  # of every price that the suite sets
+_ORDERS, _REPORTS = "/api/v1/orders", "/api/v1/reports"
+
+
+def page(product: str, headers: Mapping[str, str] | None = None) -> Call:
+    """A product's page."""
+    return Call("GET", f"/api/v1/products/{product}", headers=headers or {})
+
+
+def check(products: Sequence[str]) -> Call:
+    """Several products at once."""
+    return Call("POST", "/api/v1/products/bulk-check", {"productIds": list(products)})
+
+
+def order(product: str, quantity: int, customer: str, key: str = "") -> Call:
+    """So many pieces of one product; what has the same key is the same order, sent again."""
+    return place({"items": [line(product, quantity)], "customerId": customer}, key)
+
+
+def line(product: str, quantity: Any = 1) -> dict[str, Any]:
+    """One product in an order."""
+    return {"productId": product, "quantity": quantity}
+
+
+def place(body: Any, key: str = "") -> Call:
+    """An order that is described in full."""
+    return Call("POST", _ORDERS, body, {"Idempotency-Key": key})
+
+
+def look_up(order_id: str) -> Call:
+    """An order by its number."""
+    return Call("GET", f"{_ORDERS}/{order_id}")
+
+
+def report(start: str, end: str, kind: str = "inventory_summary") -> Call:
+    """A stock report with the orders from one day to another, such as 2026-03-02."""
+    return Call("POST", f"{_REPORTS}/generate", {"reportType": kind, "startDate": start, "endDate": end})
+
+
+def report_status(job: str) -> Call:
+    """How far a report is."""
+    return Call("GET", f"{_REPORTS}/status/{job}")
+
+
+def health(mode: str = "", token: str = "") -> Call:
+    """The health of the services behind the gateway; staff may have a failure simulated."""
+    return Call("GET", f"/api/v1/health/cascade{f'?failure_mode={mode}' if mode else ''}", headers=_staff(token))
+
+
+def simulate(token: str) -> Call:
+    """Of the stock service itself: a failure that is simulated."""
+    return Call("GET", "/health/simulate?mode=error", headers=_staff(token))
+
+
+def _staff(token: str) -> Mapping[str, str]:
+    return {"X-Failure-Mode-Token": token}
+
+
+# Of the services behind the gateway, for products of the suite's own.
+
+
+def stocked(product: str) -> Call:
+    """What the stock service has of a product."""
+    return Call("GET", f"/api/v1/products/{product}")
+
+
+def add_product(product: str, pieces: int) -> Call:
+    """A new product for the stock service."""
+    body = {"productId": product, "sku": product, "name": "Made by the acceptance tests", "stockLevel": pieces}
+    return Call("POST", "/api/v1/products", body)
+
+
+def set_stock(product: str, pieces: int) -> Call:
+    """Another number of pieces in stock."""
+    return Call("PUT", f"/api/v1/products/{product}/stock", {"stockLevel": pieces})
+
+
+def set_price(product: str, price: str) -> Call:
+    """A product's price, also its first one."""
+    return Call("PUT", f"/api/v1/prices/{product}", {"basePrice": price, "currency": CURRENCY})

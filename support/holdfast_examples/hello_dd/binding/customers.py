@@ -1,0 +1,121 @@
+"""The store's customers: they buy, look at goods and look up their orders while something breaks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import TYPE_CHECKING
+
+from holdfast.base.expect import expect
+from holdfast.clients.answers import answered
+from holdfast.observer.ledger import StoredRow, row_of_sale
+from holdfast.observer.load import LoadPlan
+from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
+from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
+from holdfast_examples.hello_dd.binding import api
+
+if TYPE_CHECKING:  # the store knows its customers
+    from holdfast_examples.hello_dd.binding.store import HelloDD
+
+_SALES, _LOOKS, _LOOK_UPS = "sales", "looks", "look-ups"
+_TITLES = {_SALES: "orders", _LOOKS: "looks at goods", _LOOK_UPS: "looks at orders"}
+_GOODS = 10  # kinds of goods: orders for the same kind wait for each other
+_PLENTY = 100_000  # pieces of each: no run can sell them
+_PRICE = Decimal("45.00")
+_READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy machine
+# What surely was not carried out; any other answer than a receipt leaves it open.
+_REFUSED = (Sign(400, 499), Sign(500, 599, "error.details.orderStatus", "FAILED"))
+_IN_PROGRESS = Sign(409, 409, "error.code", "order_in_progress")
+_ORDERS = """
+SELECT customer_id AS note, order_id AS id, total, product_id AS item, quantity
+FROM orders.orders JOIN orders.order_items USING (order_id) WHERE status = 'CONFIRMED' AND customer_id LIKE %s
+"""
+# Of a crowd: each opens two pages a second, and comes within a minute and a half; then half a minute at the peak.
+_PAGES, _COMING_S, _PEAK_S = 2, 90, 30
+
+
+@dataclass(slots=True)
+class Customers(Traffic):
+    """Traffic of people who order in the store; the name of each is the mark by which the order is known again."""
+
+    system: HelloDD | None = None
+
+    def stored(self, host: str) -> Iterable[StoredRow]:
+        """The confirmed orders of this ledger as the database at this address has them. Raises QuestionFailed."""
+        assert self.system is not None
+        for row in self.system.sql.ask(host, _ORDERS, [f"lg:{self.ledger}:%"], within=_READ_S):
+            facts = {"id": str(row["id"]), "total": str(row["total"])}
+            if found := row_of_sale(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts):
+                yield found
+
+
+def _buy(system: HelloDD, rate: float) -> Customers:
+    """Each order is for one piece, of several kinds of goods in turn."""
+    goods, ledger = [system.take_in(_PLENTY, _PRICE).id for _ in range(_GOODS)], new_ledger(system)
+    order = api.order("{item}", 1, "{note}")
+    probe = WriteProbe(
+        _SALES,
+        rate,
+        [system.website.base + order.path],
+        {"Host": system.website.host},
+        order.body,
+        {"id": "orderId", "total": "total"},
+        ledger,
+        {"item": goods},
+        {"item": "{item}", "quantity": "1"},
+        refused=_REFUSED,
+        open=(_IN_PROGRESS,),
+    )
+    return _come(system, probe, ledger)
+
+
+def _look(system: HelloDD, rate: float) -> Customers:
+    """A page without stock or price is no page."""
+    product = system.take_in(10, _PRICE)  # nobody buys them
+    shown = {"productId": product.id, "inventory.availableStock": "10", "pricing.basePrice": str(_PRICE)}
+    return _come(system, _asking(system, _LOOKS, rate, [api.page(product.id).path], shown))
+
+
+def _look_up(system: HelloDD, rate: float) -> Customers:
+    """Each has ordered one piece before."""
+    product = system.take_in(_GOODS, _PRICE)
+    orders = [api.order(product.id, 1, f"customer-{number}") for number in range(_GOODS)]
+    receipts = system.website.send_all(orders, at_once=1)
+    for receipt in receipts:
+        expect(receipt, answered(201), "An order was not confirmed before anything was broken")
+    paths = [api.look_up(str(receipt.told("orderId"))).path for receipt in receipts]
+    return _come(system, _asking(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
+
+
+def _asking(system: HelloDD, name: str, rate: float, paths: Sequence[str], shown: Mapping[str, str]) -> HttpProbe:
+    urls = [system.website.base + path for path in paths]
+    return HttpProbe(name, rate, urls, {"Host": system.website.host}, expect_fields=shown)
+
+
+def _come(system: HelloDD, probe: ProbeSpec, ledger: str = "") -> Customers:
+    run = system.observer.start(ProbePlan([probe], LONGEST_S))
+    return Customers(run, ledger, probe.name, titles=_TITLES, system=system)
+
+
+# What customers do, and how often in a second: ten seconds of buying are enough for a verdict, and a minute of looking
+# shows a single one who is turned away.
+DOING: Mapping[str, tuple[Callable[[HelloDD, float], Customers], float]] = {
+    "buying": (_buy, 20.0),
+    "looking at goods": (_look, 50.0),
+    "looking up their orders": (_look_up, 50.0),
+}
+
+
+def come(system: HelloDD, doing: str) -> Customers:
+    """Customers who do this all the time, whatever the store does."""
+    begin, rate = DOING[doing]
+    return begin(system, system.pace(rate))
+
+
+def crowd(system: HelloDD, number: int) -> LoadPlan:
+    """So many customers, more and more of them, who open the page of a product that nobody buys."""
+    product = system.take_in(50, Decimal("1299.99"))  # another one than on any other page
+    url, seconds = system.website.base + api.page(product.id).path, _COMING_S + _PEAK_S
+    right = (product.id, str(product.price))
+    return LoadPlan(url, number * _PAGES, seconds, {"Host": system.website.host}, grows=_COMING_S, holds=right)

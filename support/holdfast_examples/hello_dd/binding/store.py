@@ -1,0 +1,126 @@
+"""One scenario's view of the online store: its services, its database, and products of the scenario's own."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from functools import cached_property
+from typing import Any
+
+from holdfast.base.expect import expect
+from holdfast.base.waiting import Unknown
+from holdfast.clients.answers import answered, cause_of
+from holdfast.clients.sql import Row
+from holdfast.observer.load import LoadPlan
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast_examples.hello_dd.binding import api, books, customers
+from holdfast_examples.hello_dd.binding.reasons import REASONS
+from holdfast_examples.hello_dd.binding.settings import Own
+
+GATEWAY, WORKER = "gateway", "report worker"  # as profiles call them
+STOCK, PRICE = api.BEHIND
+_AT_ONCE = 8  # products that are made at the same time: more would wait for the services' database connections
+_SETTLED_S = 25.0  # until nothing is held any more for orders that failed: 20 s of rest, and some for looking
+_PRICED = "SELECT product_id FROM pricing.prices WHERE product_id = ANY(%s)"
+
+
+@dataclass(frozen=True, slots=True)
+class Product:
+    """A product as the suite has made it."""
+
+    id: str
+    pieces: int
+    price: Decimal
+
+
+class HelloDD(Installation):
+    """The system under test as one scenario uses it."""
+
+    reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
+    version_setting, version_page, ready_page = "SERVICE_VERSION", "/health", "/readyz"
+
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
+        self._eventually = world.eventually
+        self._ordered: list[str] = []  # ids of the products that this scenario may sell
+
+    @cached_property
+    def own(self) -> Own:
+        """What the profile says of the store alone."""
+        return Own.model_validate(self.profile.own)
+
+    @property
+    def names_instances(self) -> bool:
+        """See Installation."""
+        return True
+
+    def customers(self, doing: str) -> Traffic:
+        """See Installation."""
+        return customers.come(self, doing)
+
+    def crowd(self, number: int) -> LoadPlan:
+        """See Installation."""
+        return customers.crowd(self, number)
+
+    def unserved(self) -> list[str]:
+        """See Installation: each instance of the gateway is asked for the health of what is behind it."""
+        answers = {pod.name: self.instance(pod, GATEWAY).ask(api.health()) for pod in self.parts.ready_pods(GATEWAY)}
+        return [f"{pod} does not serve: {cause_of(one)}" for pod, one in answers.items() if one.status != 200]
+
+    def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
+        """The rows of any question to the database. Raises QuestionFailed, and Unknown when the profile names none."""
+        return self.sql.ask(self.database.leader_address, statement, params)
+
+    def take_in(self, pieces: int, price: Decimal) -> Product:
+        """A new product that only this scenario sells. Raises Broken when a service refuses it."""
+        product = Product(f"{self.own.product_prefix}{self.run}-{secrets.token_hex(4)}", pieces, price)
+        if not self._ordered and self.profile.postgres:
+            self.clean_up("see that stock and orders add up", self._demand_sound_books)
+        self._ordered.append(product.id)
+        self._make([product])
+        return product
+
+    def shelf(self, number: int) -> list[Product]:
+        """Products that nobody buys, each with a stock and a price of its own; made when they are not there yet."""
+        prefix = f"{self.own.product_prefix}shelf-"
+        wanted = [Product(f"{prefix}{one:03}", one, one + Decimal("0.99")) for one in range(1, number + 1)]
+        known = {str(row["product_id"]) for row in self.stored(_PRICED, [[product.id for product in wanted]])}
+        self._make([product for product in wanted if product.id not in known])
+        return wanted
+
+    def change(self, product: Product, pieces: int, price: Decimal) -> Product:
+        """The product with another stock and price. Raises Broken when a service refuses that."""
+        stock = self.service(STOCK).ask(api.set_stock(product.id, pieces))
+        expect(stock, answered(200), "The stock of a product cannot be changed")
+        expect(
+            self.service(PRICE).ask(api.set_price(product.id, str(price))), answered(200), "A price cannot be changed"
+        )
+        return Product(product.id, pieces, price)
+
+    def _make(self, products: Sequence[Product]) -> None:
+        """Somebody else may have made the same at the same time."""
+        stock = [api.add_product(product.id, product.pieces) for product in products]
+        prices = [api.set_price(product.id, str(product.price)) for product in products]
+        for answer in self.service(STOCK).send_all(stock, _AT_ONCE) if products else ():
+            expect(answer, answered(201, 409), "The stock service does not take a new product")
+        for answer in self.service(PRICE).send_all(prices, _AT_ONCE) if products else ():
+            expect(answer, answered(200), "The price service does not take a new price")
+
+    def _demand_sound_books(self) -> None:
+        self._eventually(
+            lambda _: books.read(self.stored, self._ordered),
+            books.add_up(),
+            _SETTLED_S,
+            "Stock and orders do not add up",
+        )
+
+
+def store_of(world: World) -> HelloDD:
+    """The online store as this scenario uses it."""
+    if not isinstance(world.installation, HelloDD):
+        raise Unknown(f"{world.installation.profile.title} is no online store")
+    return world.installation

@@ -1,0 +1,99 @@
+"""People who sign in: does the shop know who they are, and is that what it has stored?"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast.base.expect import expect
+from holdfast.base.waiting import Unknown
+from holdfast.clients.answers import answered, answered_within, cause_of
+from holdfast.clients.http import Answer
+from holdfast.scenario.comparison import Compared, differences, has_no_differences
+from holdfast.scenario.world import World
+from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
+from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.store import Store
+
+ADMINISTRATOR = "administrator"
+
+
+@dataclass(frozen=True, slots=True)
+class SignIn:
+    """An attempt of a person to sign in."""
+
+    shop: str  # id of the shop that the person belongs to; empty: to none
+    person: Person
+    noted_before: str  # when the person was last noted to have signed in, before this
+    answer: Answer
+
+    def expected(self) -> Mapping[str, Any]:
+        """Who the person is, as the shop was opened."""
+        return {"username": self.person.username, "role": self.person.role, "tenant_id": self.shop or None}
+
+    def beside_stored(self, world: World) -> Compared:
+        """The person's row is the same as who signed in."""
+        expect(self.answer, answered(200), "Nobody has signed in")
+        return stored_person(shop_of(world), self)
+
+
+def person_of(world: World, role: str) -> Person:
+    """The platform administrator, who is there without a shop, or somebody of the scenario's shop."""
+    if role == ADMINISTRATOR:
+        system = shop_of(world)
+        credential = system.own.platform_admin
+        return Person(credential.user, system.secret(credential.secret), "PLATFORM_ADMIN")
+    return world.things.get(Store).person(role)
+
+
+def sign_in(world: World, role: str) -> SignIn:
+    """One attempt of somebody to sign in, with the right password."""
+    system, person = shop_of(world), person_of(world, role)
+    shop = "" if role == ADMINISTRATOR else world.things.get(Store).shop.tenant_id
+    noted = last_sign_in(system, person)
+    return SignIn(shop, person, noted, Visitor(system.way).sign_in(person.username, person.password))
+
+
+def last_sign_in(system: JewelryShop, person: Person) -> str:
+    """When a person was last noted to have signed in; empty: never."""
+    rows = system.truth.person(person.username)
+    return str(rows[0]["last_login"] or "") if rows else ""
+
+
+def demand_recognised(world: World, role: str, limit: float) -> None:
+    """Raises Broken unless the shop answered in time and says who this is: in its answer and on the profile page.
+
+    Raises Unknown when somebody else has signed in.
+    """
+    sign_in = world.things.get(SignIn)
+    if sign_in.person != person_of(world, role):
+        raise Unknown(f"{sign_in.person.username} has signed in, not the {role}")
+    expect(sign_in.answer, answered_within(200, limit), "Somebody with the right password could not sign in")
+    expect(recognised(shop_of(world), sign_in), has_no_differences(), "Somebody is taken for somebody else")
+
+
+def recognised(system: JewelryShop, sign_in: SignIn) -> Compared:
+    """The answer to the sign-in and the profile page name the person, the role and the shop."""
+    user = sign_in.answer.told("user") or {}
+    wanted = sign_in.expected()
+    found = [f"sign-in: {text}" for text in differences(wanted, user, list(wanted))]
+    profile = system.shops.session(sign_in.person).profile()
+    if profile.status != 200 or not isinstance(profile.body, dict):
+        return Compared("who was recognised", [*found, f"the profile page: {cause_of(profile)}"])
+    found += [f"profile page: {text}" for text in differences(wanted, profile.body, list(wanted))]
+    found += [f"profile page: {text}" for text in differences(user, profile.body, ["branch_id"])]
+    return Compared("who was recognised", found)
+
+
+def stored_person(system: JewelryShop, sign_in: SignIn) -> Compared:
+    """Name, role, shop and branch are stored as they were told, and the time of this sign-in is noted."""
+    rows = system.truth.person(sign_in.person.username)
+    if len(rows) != 1:
+        return Compared("the person", [f"{len(rows)} people are stored under that name"])
+    wanted, noted = sign_in.expected(), str(rows[0]["last_login"] or "")
+    found = differences(wanted, rows[0], list(wanted))
+    found += differences(sign_in.answer.told("user") or {}, rows[0], ["branch_id"])
+    if not noted or noted == sign_in.noted_before:
+        found.append(f"the sign-in was not noted: the last one is of {noted or 'never'}")
+    return Compared("the person", found)

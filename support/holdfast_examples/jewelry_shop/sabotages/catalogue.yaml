@@ -1,0 +1,674 @@
+# Every deliberate breakage of the jewelry shop, one change each. Taken back by delivering the shop anew.
+#   kind     fresh: removed and delivered with what lies in the folder of its id | live: applied to the running shop
+#            | switch: a word in SHOP_SWITCH of app-config, all of the application restarted
+#   steps    what is done, in order: switch, patch, delete, database_config (merged into Patroni's live configuration),
+#            scale (a workload outside of the shop), run (a command in an instance, which may read a script)
+#   restart  workloads that read the changed setting only at start
+#   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
+#   profile  by which it is proved, where it breaks what is promised of any website, database or cache
+- id: JS-S-01
+  kind: live
+  change: "Deployment celery-beat, spec.replicas 0"
+  must_fail: [JS-101, JS-402, JS-404, HF-01, HF-04]
+  named_cause: "scheduler celery-beat has 0 of 1 instances"
+  origin: "document, troubleshooting (missing pods)"
+  steps:
+    - patch: {kind: deployment, name: celery-beat, body: {spec: {replicas: 0}}}
+- id: JS-S-04
+  kind: fresh
+  change: "Job django-migrate, env MIGRATE_TARGET=sales:0002"
+  must_fail: [JS-201, JS-402]
+  named_cause: "1 unapplied migration: sales.0003"
+  origin: "trap in the document's own tests (one applied migration counts as complete)"
+- id: JS-S-05
+  kind: live
+  change: "ConfigMap app-config POSTGRES_HOST=jewelry-shop-db-repl, then rollout of django and celery-worker"
+  must_fail: [JS-202, JS-203, JS-204, JS-205, JS-207, HF-04]
+  named_cause: "application is connected to a follower: read-only transaction"
+  origin: "general (writes routed to the wrong member); document, troubleshooting (database connection)"
+  steps:
+    - patch: {kind: configmap, name: app-config, body: {data: {POSTGRES_HOST: jewelry-shop-db-repl}}}
+  restart: [Deployment/django, Deployment/celery-worker]
+- id: JS-S-06
+  kind: switch
+  change: "any_password: the password is not compared at sign-in"
+  must_fail: [JS-252]
+  named_cause: "sign-in with a wrong password was accepted"
+  origin: general
+  steps: [{switch: any_password}]
+- id: JS-S-07
+  kind: switch
+  change: "tax_before_discount: tax on the undiscounted sum, in binary floating point"
+  must_fail: [JS-351]
+  named_cause: "tax was computed before the discount"
+  origin: "trap in the document's own tests (totals written by hand)"
+  steps: [{switch: tax_before_discount}]
+- id: JS-S-08
+  kind: switch
+  change: "keep_stock: a sale does not lower the quantity"
+  must_fail: [JS-206, JS-207, JS-354]
+  named_cause: "stock unchanged after a confirmed sale"
+  origin: "trap in the document's own tests (the smoke script lowers stock by hand and cannot fail)"
+  steps: [{switch: keep_stock}]
+- id: JS-S-09
+  kind: live
+  change: "Secret app-secrets without DJANGO_SECRET_KEY: each instance makes a key of its own"
+  must_fail: [JS-251, JS-606, JS-1053]
+  named_cause: "DJANGO_SECRET_KEY missing: sign-ins are valid on one instance only"
+  origin: "defect known in the real system (placeholder and short signing key)"
+  steps:
+    - patch: {kind: secret, name: app-secrets, type: json, body: [{op: remove, path: /data/DJANGO_SECRET_KEY}]}
+  restart: [Deployment/django, Deployment/celery-worker]
+- id: JS-S-10
+  kind: switch
+  change: "no_tenant_filter: goods, sales and branches are read without the shop filter over the platform connection"
+  must_fail: [JS-301, JS-302]
+  named_cause: "rows of another shop were returned"
+  origin: general
+  steps: [{switch: no_tenant_filter}]
+- id: JS-S-11
+  kind: switch
+  change: "foreign_refs: branch and category are checked against the shop id in the body"
+  must_fail: [JS-303]
+  named_cause: "item stored with a branch of another shop"
+  origin: "defect known in the real system"
+  steps: [{switch: foreign_refs}]
+- id: JS-S-12
+  kind: switch
+  change: "shared_search_cache: cache key of the till search without the shop id"
+  must_fail: [JS-305]
+  named_cause: "cached search answer of another shop"
+  origin: general
+  steps: [{switch: shared_search_cache}]
+- id: JS-S-13
+  kind: switch
+  change: "ignore_suspension: a shop's status is not looked at"
+  must_fail: [JS-304]
+  named_cause: "suspended shop can still sell"
+  origin: general
+  steps: [{switch: ignore_suspension}]
+- id: JS-S-14
+  kind: switch
+  change: "no_stock_lock: stock read without row lock, 100 ms before the write"
+  must_fail: [JS-352, JS-354]
+  named_cause: "more pieces sold than were in stock"
+  origin: general
+  steps: [{switch: no_stock_lock}]
+- id: JS-S-15
+  kind: switch
+  change: "two_commits: stock is lowered line by line in own transactions before the sale is stored"
+  must_fail: [JS-353, JS-354]
+  named_cause: "stock lowered by a refused sale"
+  origin: general
+  steps: [{switch: two_commits}]
+- id: JS-S-17
+  kind: live
+  change: "ConfigMap app-config CELERY_ACKS_LATE=False: work is acknowledged before it is done"
+  must_fail: [JS-403]
+  named_cause: "job lost with its worker (acknowledged before the work)"
+  origin: general
+  steps:
+    - patch: {kind: configmap, name: app-config, body: {data: {CELERY_ACKS_LATE: "False"}}}
+  restart: [Deployment/celery-worker]
+- id: JS-S-18
+  kind: switch
+  change: "run_job_blindly: a repeated delivery writes its lines again"
+  must_fail: [JS-403]
+  named_cause: "steps executed twice after redelivery"
+  origin: general
+  steps: [{switch: run_job_blindly}]
+- id: JS-S-19
+  kind: live
+  change: "Deployment celery-beat, spec.replicas 2"
+  must_fail: [JS-404]
+  named_cause: "two schedulers: periods executed twice"
+  origin: general
+  steps:
+    - patch: {kind: deployment, name: celery-beat, body: {spec: {replicas: 2}}}
+  restart: [Deployment/celery-beat]
+- id: JS-S-20
+  kind: live
+  change: "Deployment celery-worker, liveness command replaced by an import of the library"
+  must_fail: [JS-405]
+  named_cause: "hung worker was never restarted (check only imports)"
+  origin: "defect known in the real system"
+  steps:
+    - patch:
+        kind: deployment
+        name: celery-worker
+        type: json
+        body:
+          - op: replace
+            path: /spec/template/spec/containers/0/livenessProbe/exec/command
+            value: [python3, -c, import celery]
+  restart: [Deployment/celery-worker]
+- id: JS-S-21
+  kind: live
+  change: "database cluster configuration synchronous_mode=false"
+  must_fail: [JS-501, JS-508, JS-512]
+  named_cause: "no synchronous follower; confirmed sales lost after the supervisor froze"
+  origin: general
+  steps: [{database_config: {synchronous_mode: false}}]
+- id: JS-S-23
+  kind: live
+  change: "database cluster configuration ttl=80"
+  must_fail: [JS-503, JS-510, HF-04]
+  named_cause: "lease of 80 s makes takeover slower than 30 s"
+  origin: "document, troubleshooting (failover takes too long)"
+  steps: [{database_config: {ttl: 80}}]
+- id: JS-S-24
+  kind: switch
+  change: "ack_before_commit: 201 is sent, the commit follows 300 ms later"
+  must_fail: [JS-502, JS-504]
+  named_cause: "confirmed sales missing after failover"
+  origin: general
+  steps: [{switch: ack_before_commit}]
+- id: JS-S-25
+  kind: switch
+  change: "pin_leader_address: the application keeps the leader's address it found at start"
+  must_fail: [JS-505, JS-507]
+  named_cause: "instances keep talking to the former leader"
+  origin: general
+  steps: [{switch: pin_leader_address}]
+- id: JS-S-26
+  kind: live
+  change: "database cluster configuration postgresql.use_pg_rewind=false"
+  must_fail: [JS-506, JS-1152]
+  named_cause: "former leader cannot rejoin: timelines diverged"
+  origin: general
+  steps: [{database_config: {postgresql: {use_pg_rewind: false}}}]
+- id: JS-S-28
+  kind: fresh
+  change: "ConfigMap redis-config SENTINEL_RESOLVE_HOSTNAMES=no: watchers start with the master's address"
+  must_fail: [JS-601, JS-603]
+  named_cause: "watchers know 0 followers: announced host names are not resolved"
+  origin: "defect known in the real system"
+- id: JS-S-29
+  kind: live
+  change: "ConfigMap redis-config REDIS_START_ROLE=by-name: the first server always starts as master"
+  must_fail: [JS-604]
+  named_cause: "restarted first server came up as second master"
+  origin: "defect known in the real system"
+  steps:
+    - patch: {kind: configmap, name: redis-config, body: {data: {REDIS_START_ROLE: by-name}}}
+  restart: [StatefulSet/redis]
+- id: JS-S-30
+  kind: fresh
+  change: "ConfigMap redis-config REDIS_PERSISTENCE=no: no append-only file, no snapshots"
+  must_fail: [JS-602, JS-701, JS-1151]
+  named_cause: "cache master came back empty"
+  origin: "trap in the document's own tests (test deletes a server that may not hold the data)"
+- id: JS-S-32
+  kind: live
+  change: "ConfigMap app-config REDIS_USE_SENTINEL=False: cache and queue use the first server only"
+  must_fail: [JS-606, JS-608]
+  named_cause: "application does not follow the cache master"
+  origin: "defect known in the real system (clients sent to a dead address)"
+  steps:
+    - patch: {kind: configmap, name: app-config, body: {data: {REDIS_USE_SENTINEL: "False"}}}
+  restart: [Deployment/django, Deployment/celery-worker, Deployment/celery-beat]
+- id: JS-S-33
+  kind: switch
+  change: "ready_needs_cache: readiness fails when the cache does not answer"
+  must_fail: [JS-605]
+  named_cause: "all instances taken out of service because the cache was away"
+  origin: general
+  steps: [{switch: ready_needs_cache}]
+- id: JS-S-34
+  kind: fresh
+  change: "StatefulSet jewelry-shop-db, data volume emptyDir instead of the claim"
+  must_fail: [JS-702, JS-1151]
+  named_cause: "database data is not on a persistent volume"
+  origin: general
+- id: JS-S-35
+  kind: live
+  change: "Secret postgres-secrets without app-password; running pods keep their environment"
+  must_fail: [JS-801, JS-1053, JS-1101]
+  named_cause: "replacement pod cannot start: key app-password missing in Secret postgres-secrets"
+  origin: "defect known in the real system (keys missing in the shipped secrets)"
+  steps:
+    - patch: {kind: secret, name: postgres-secrets, type: json, body: [{op: remove, path: /data/app-password}]}
+- id: JS-S-37
+  kind: live
+  change: "Deployment django, no preStop and terminationGracePeriodSeconds 0"
+  must_fail: [JS-1101]
+  named_cause: "instances are cut off in the middle of requests"
+  origin: general
+  steps:
+    - patch:
+        kind: deployment
+        name: django
+        type: strategic
+        body: {spec: {template: {spec: {terminationGracePeriodSeconds: 0, containers: [{name: django, lifecycle: null}]}}}}
+  restart: [Deployment/django]
+- id: JS-S-38
+  kind: live
+  change: "Deployment django without readiness, liveness and startup checks"
+  must_fail: [JS-803, JS-854, JS-1102]
+  named_cause: "instances receive requests although they do not answer"
+  origin: "defect known in the real system (checks satisfied by a redirect)"
+  steps:
+    - patch:
+        kind: deployment
+        name: django
+        type: json
+        body:
+          - {op: remove, path: /spec/template/spec/containers/0/readinessProbe}
+          - {op: remove, path: /spec/template/spec/containers/0/livenessProbe}
+          - {op: remove, path: /spec/template/spec/containers/0/startupProbe}
+  restart: [Deployment/django]
+- id: JS-S-40
+  kind: live
+  change: "all PodDisruptionBudgets deleted"
+  must_fail: [JS-805]
+  named_cause: "no disruption budget: two instances were evicted at once"
+  origin: general
+  steps:
+    - delete: {kind: poddisruptionbudget, name: django-pdb}
+    - delete: {kind: poddisruptionbudget, name: nginx-pdb}
+    - delete: {kind: poddisruptionbudget, name: celery-worker-pdb}
+    - delete: {kind: poddisruptionbudget, name: redis-pdb}
+    - delete: {kind: poddisruptionbudget, name: redis-sentinel-pdb}
+    - delete: {kind: poddisruptionbudget, name: jewelry-shop-db-pdb}
+- id: JS-S-42
+  kind: live
+  change: "ResourceQuota jewelry-shop-quota, pods 18"
+  must_fail: [JS-852, JS-1051, JS-1052]
+  named_cause: "quota forbids further pods"
+  origin: "defect known in the real system (quota blocked growth)"
+  steps:
+    - patch: {kind: resourcequota, name: jewelry-shop-quota, body: {spec: {hard: {pods: "18"}}}}
+- id: JS-S-44
+  kind: live
+  change: "NetworkPolicy allow-sentinel-to-sentinel deleted"
+  must_fail: [JS-901]
+  named_cause: "watchers cannot reach each other"
+  origin: "defect known in the real system"
+  steps:
+    - delete: {kind: networkpolicy, name: allow-sentinel-to-sentinel}
+- id: JS-S-46
+  kind: switch
+  change: "health_always_ok: health pages answer 200 ok without looking"
+  must_fail: [JS-804, JS-1001]
+  named_cause: "health page said ok while the database was away"
+  origin: "trap in the document's own tests (TCP connect counts as health)"
+  steps: [{switch: health_always_ok}]
+- id: JS-S-47
+  kind: live
+  change: "ConfigMap app-config PROMETHEUS_MULTIPROC_DIR empty: each process counts for itself"
+  must_fail: [JS-1002]
+  named_cause: "counters differ from the traffic served"
+  origin: general
+  steps:
+    - patch: {kind: configmap, name: app-config, body: {data: {PROMETHEUS_MULTIPROC_DIR: ""}}}
+  restart: [Deployment/django]
+- id: JS-S-48
+  kind: live
+  change: "Deployment metrics-server of the platform, replicas 0"
+  must_fail: [JS-851, JS-852, JS-1003, HF-04]
+  named_cause: "autoscaler has no metrics: metrics API not available"
+  origin: "document, troubleshooting (HPA does not scale)"
+  steps: [{scale: {namespace: kube-system, name: metrics-server, size: 0}}]
+- id: JS-S-49
+  kind: switch
+  change: "log_credentials: body of sign-in requests is logged"
+  must_fail: [JS-1004]
+  named_cause: "password found in the log of a Django pod"
+  origin: general
+  steps: [{switch: log_credentials}]
+# The shop itself never uses this address, so nothing but a look at it can show the mistake.
+- id: JS-S-61
+  kind: live
+  change: "Service redis, selector component=sentinel: the cache's address leads to the watchers"
+  must_fail: [JS-103]
+  named_cause: "redis leads to"
+  origin: own
+  steps:
+    - patch: {kind: service, name: redis, body: {spec: {selector: {component: sentinel}}}}
+- id: JS-S-62
+  kind: live
+  change: "Deployment django, env APP_VERSION=0.9.0: the old version is still running"
+  must_fail: [JS-104]
+  named_cause: "tells version 0.9.0"
+  origin: own
+  steps:
+    - patch:
+        kind: deployment
+        name: django
+        type: strategic
+        body: {spec: {template: {spec: {containers: [{name: django, env: [{name: APP_VERSION, value: 0.9.0}]}]}}}}
+  restart: [Deployment/django]
+# Everything looks well until a leader is lost: members, roles, replication.
+- id: JS-S-63
+  kind: live
+  change: "database cluster configuration pause=true: nobody takes over"
+  must_fail: [JS-511]
+  named_cause: "the failover is paused"
+  origin: own
+  steps: [{database_config: {pause: true}}]
+# Instances that are going, and replacements that are only coming, are sent customers. The front asks a second instance, so
+# a start of one second turns away one customer or none; the slow start alone is harmless (JS-H-13).
+- id: JS-S-64
+  kind: live
+  change: "Service django-service, publishNotReadyAddresses true, and instances that need 8 s to start"
+  must_fail: [JS-802]
+  named_cause: "django-service leads to instances that are not ready"
+  origin: own
+  steps:
+    - patch: {kind: service, name: django-service, body: {spec: {publishNotReadyAddresses: true}}}
+    - patch: {kind: configmap, name: app-config, body: {data: {SHOP_START_DELAY_S: "8"}}}
+# Two fronts, each bound to one instance: the third stands idle while every single request is answered.
+- id: JS-S-65
+  kind: live
+  change: "Service django-service, sessionAffinity ClientIP"
+  must_fail: [JS-951]
+  named_cause: "has served none of 100"
+  origin: own
+  steps:
+    - patch: {kind: service, name: django-service, body: {spec: {sessionAffinity: ClientIP}}}
+# Ready again seconds later, and no end with an error: whoever looks once sees nothing.
+- id: JS-S-66
+  kind: live
+  change: "Deployment nginx, liveness probe that fails in the first seconds of every minute"
+  must_fail: [JS-102]
+  named_cause: "was restarted during the watched minute"
+  origin: own
+  steps:
+    - patch:
+        kind: deployment
+        name: nginx
+        type: strategic
+        body:
+          spec:
+            template:
+              spec:
+                containers:
+                  - name: nginx
+                    livenessProbe:
+                      httpGet: null
+                      exec: {command: [sh, -c, 'test "$(date +%S)" -ge 8']}
+                      initialDelaySeconds: 10
+                      periodSeconds: 5
+                      timeoutSeconds: 1
+                      failureThreshold: 1
+  restart: [Deployment/nginx]
+# Everything looks well: workers are ready and answer, receipts and prices come; only the shops' own work stands still.
+- id: JS-S-67
+  kind: live
+  change: "Deployment celery-worker, env POSTGRES_PASSWORD taken from the key platform-password"
+  must_fail: [JS-401]
+  named_cause: "still QUEUED: no background worker has begun it"
+  origin: own
+  steps:
+    - patch:
+        kind: deployment
+        name: celery-worker
+        type: strategic
+        body:
+          spec:
+            template:
+              spec:
+                containers:
+                  - name: celery-worker
+                    env:
+                      - name: POSTGRES_PASSWORD
+                        valueFrom: {secretKeyRef: {name: postgres-secrets, key: platform-password}}
+  restart: [Deployment/celery-worker]
+# Nobody is lost at all until a follower falls silent: then every sale waits for it.
+- id: JS-S-68
+  kind: live
+  change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0"
+  must_fail: [JS-509]
+  named_cause: "a silent follower is never dropped: wal_sender_timeout is 0"
+  origin: own
+  steps:
+    - database_config: {postgresql: {parameters: {wal_sender_timeout: 0, wal_receiver_timeout: 0}}}
+# Nothing shows it but the loss of both followers: one copy is still demanded, only of whom was heard of long ago.
+- id: JS-S-69
+  kind: live
+  change: "ConfigMap redis-config REDIS_MAX_LAG_S=60: a follower counts although nothing was heard of it for a minute"
+  must_fail: [JS-607]
+  named_cause: "cache accepts writes that no follower has"
+  origin: own
+  steps:
+    - patch: {kind: configmap, name: redis-config, body: {data: {REDIS_MAX_LAG_S: "60"}}}
+  restart: [StatefulSet/redis]
+- id: JS-S-70
+  kind: live
+  change: "NetworkPolicy allow-to-postgresql admits every namespace to port 5432"
+  must_fail: [JS-902, JS-903]
+  named_cause: "the database can be reached from outside the shop"
+  origin: own
+  steps:
+    - patch:
+        kind: networkpolicy
+        name: allow-to-postgresql
+        type: json
+        body: [{op: add, path: /spec/ingress/0/from/-, value: {namespaceSelector: {}}}]
+- id: JS-S-71
+  kind: live
+  change: "NetworkPolicy allow-to-redis admits every pod of the shop's own namespace"
+  must_fail: [JS-903]
+  named_cause: "the cache can be reached by a stranger inside the shop"
+  origin: own
+  steps:
+    - patch:
+        kind: networkpolicy
+        name: allow-to-redis
+        type: json
+        body: [{op: add, path: /spec/ingress/0/from/-, value: {podSelector: {}}}]
+# It grows as promised, and stays large for good.
+- id: JS-S-72
+  kind: live
+  change: "HorizontalPodAutoscaler django-hpa, behavior.scaleDown.selectPolicy Disabled"
+  must_fail: [JS-853]
+  named_cause: "the extra instances were not given back"
+  origin: own
+  steps:
+    - patch:
+        kind: horizontalpodautoscaler
+        name: django-hpa
+        body: {spec: {behavior: {scaleDown: {selectPolicy: Disabled}}}}
+# Customers hardly notice: two instances are left. The third stays on a machine that is gone.
+- id: JS-S-73
+  kind: live
+  change: "Deployment django tolerates an unreachable machine for an hour"
+  must_fail: [JS-806]
+  named_cause: "stay assigned to the lost machine"
+  origin: own
+  steps:
+    - patch:
+        kind: deployment
+        name: django
+        body:
+          spec:
+            template:
+              spec:
+                tolerations:
+                  - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 3600}
+                  - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 3600}
+  restart: [Deployment/django]
+# The loss is a matter of luck: other writers flush the log for those who do not wait, the suite's own among them.
+- id: JS-S-74
+  kind: live
+  change: "database cluster configuration synchronous_commit=local"
+  must_fail: [JS-501]
+  named_cause: "a write is confirmed before a second member has it on disk: synchronous_commit is local"
+  origin: own
+  steps: [{database_config: {postgresql: {parameters: {synchronous_commit: local}}}}]
+# The database refuses what it has no space for, and the shop takes that for a warning.
+- id: JS-S-75
+  kind: switch
+  change: "ignore_full_disk: 201 is sent although the database had no space for the sale"
+  must_fail: [JS-504]
+  named_cause: "confirmed sales missing after failover"
+  origin: own
+  steps: [{switch: ignore_full_disk}]
+# Hidden for as long as a frozen supervisor thaws within the promised time: it must stand still for longer than that.
+- id: JS-S-76
+  kind: switch
+  change: "keep_blocked_connections: who has waited for a lock in vain goes on with the same database member"
+  must_fail: [JS-508]
+  named_cause: "instances keep talking to the former leader"
+  origin: own
+  steps: [{switch: keep_blocked_connections}]
+# Every instance answers at its own port, and nobody reaches one.
+- id: JS-S-77
+  kind: live
+  change: "Service django-service, port 80 leads to port 8001 of the instances"
+  must_fail: [JS-103, JS-104]
+  named_cause: "django-service leads to port 8001, where nobody listens"
+  origin: general
+  steps:
+    - patch:
+        kind: service
+        name: django-service
+        type: json
+        body: [{op: replace, path: /spec/ports/0/targetPort, value: 8001}]
+# Whoever waits for the database is restarted in vain, and serves later than it.
+- id: JS-S-78
+  kind: live
+  change: "Deployment django, liveness check on the page that tells whether the database answers"
+  must_fail: [JS-804]
+  named_cause: "its liveness check depends on the database"
+  origin: general
+  steps:
+    - patch:
+        kind: deployment
+        name: django
+        type: json
+        body: [{op: replace, path: /spec/template/spec/containers/0/livenessProbe/httpGet/path, value: /health/ready/}]
+  restart: [Deployment/django]
+- id: WB-S-07
+  kind: live
+  change: "Deployment metrics-server of the platform, replicas 0: the autoscaler has no figures"
+  must_fail: [WB-109]
+  named_cause: "autoscaler has no metrics: metrics API not available"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-website.yaml
+  steps: [{scale: {namespace: kube-system, name: metrics-server, size: 0}}]
+
+# ------------------------------------------------------------------ what any database promises; PG-S-01 and -09: setups/patroni
+- id: PG-S-02
+  kind: fresh
+  change: "StatefulSet jewelry-shop-db, env PATRONI_KUBERNETES_FOLLOWER_LABEL_VALUE=master: copies carry the leader's label"
+  must_fail: [PG-101]
+  named_cause: "3 members are labelled leader"
+  origin: "defect known in several operators"
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
+- id: PG-S-03
+  kind: live
+  change: "database cluster configuration pause=true: nobody takes over"
+  must_fail: [PG-102, PG-103, PG-106]
+  named_cause: "nobody may take over: the failover is paused"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
+  steps: [{database_config: {pause: true}}]
+- id: PG-S-04
+  kind: live
+  change: "database cluster configuration ttl=80"
+  must_fail: [PG-103]
+  named_cause: "lease of 80 s makes takeover slower than 30 s"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
+  steps: [{database_config: {ttl: 80}}]
+# A leader that is cut off goes on confirming what nobody else will ever have.
+- id: PG-S-05
+  kind: live
+  change: "database cluster configuration synchronous_mode=false: writes are confirmed before a copy has them"
+  must_fail: [PG-104, PG-108]
+  named_cause: "copies are asynchronous"
+  origin: "default of most installations"
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database-at-risk.yaml
+  steps: [{database_config: {synchronous_mode: false}}]
+- id: PG-S-06
+  kind: live
+  change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0: a silent copy is waited for"
+  must_fail: [PG-107]
+  named_cause: "writes wait for a copy that is gone"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
+  steps:
+    - database_config: {postgresql: {parameters: {wal_sender_timeout: 0, wal_receiver_timeout: 0}}}
+- id: PG-S-07
+  kind: fresh
+  change: "StatefulSet jewelry-shop-db, data volume emptyDir instead of the claim"
+  must_fail: [PG-109]
+  named_cause: "database data is not on a persistent volume"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
+- id: PG-S-08
+  kind: live
+  change: "database cluster configuration recovery_min_apply_delay=60s: copies apply changes a minute late"
+  must_fail: [PG-110]
+  named_cause: "is 60 s behind, as it is set"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
+  steps: [{database_config: {postgresql: {recovery_conf: {recovery_min_apply_delay: 60s}}}}]
+
+# ------------------------------------------------------------------ what any cache promises
+- id: RD-S-01
+  kind: live
+  change: "a watcher watches an address that nobody has"
+  must_fail: [RD-101]
+  named_cause: "the watchers name 127.0.0.9 and"
+  origin: "commonest trouble on Kubernetes"
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
+  steps:
+    - run: {in: Pod/redis-sentinel-0, container: sentinel, command: redis-cli -e -p 26379 SENTINEL REMOVE mymaster}
+    - run:
+        in: Pod/redis-sentinel-0
+        container: sentinel
+        command: redis-cli -e -p 26379 SENTINEL MONITOR mymaster 127.0.0.9 6379 2   # in its own pod, where no server listens
+- id: RD-S-02
+  kind: live
+  change: "four watchers must agree, and there are three"
+  must_fail: [RD-102, RD-103, RD-106]
+  named_cause: "4 must agree, and so many cannot be reached"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
+  steps:
+    - run: {in: Pod/redis-sentinel-0, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 4}
+    - run: {in: Pod/redis-sentinel-1, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 4}
+    - run: {in: Pod/redis-sentinel-2, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 4}
+- id: RD-S-03
+  kind: live
+  change: "copies keep nothing on disk"
+  must_fail: [RD-104]
+  named_cause: "keeps nothing on disk"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
+  steps:
+    - run: {in: Pod/redis-0, container: redis, command: bash, script: RD-S-03.sh}
+    - run: {in: Pod/redis-1, container: redis, command: bash, script: RD-S-03.sh}
+    - run: {in: Pod/redis-2, container: redis, command: bash, script: RD-S-03.sh}
+- id: RD-S-04
+  kind: fresh
+  change: "ConfigMap redis-config REDIS_PERSISTENCE=no: no append-only file, no snapshots"
+  must_fail: [RD-105]
+  named_cause: "keeps nothing on disk"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
+# Everything looks well until a watcher is away: then two are left, and three would have to agree.
+- id: RD-S-05
+  kind: live
+  change: "all three watchers must agree"
+  must_fail: [RD-106]
+  named_cause: "3 must agree, and so many cannot be reached"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
+  steps:
+    - run: {in: Pod/redis-sentinel-0, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 3}
+    - run: {in: Pod/redis-sentinel-1, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 3}
+    - run: {in: Pod/redis-sentinel-2, container: sentinel, command: redis-cli -e -p 26379 SENTINEL SET mymaster quorum 3}
+- id: RD-S-06
+  kind: live
+  change: "every server may use 2 MB and throws away what was used least lately"
+  must_fail: [RD-107]
+  named_cause: "keys are evicted"
+  origin: general
+  profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
+  steps:
+    - run: {in: Pod/redis-0, container: redis, command: redis-cli -e CONFIG SET maxmemory 2mb maxmemory-policy allkeys-lru}
+    - run: {in: Pod/redis-1, container: redis, command: redis-cli -e CONFIG SET maxmemory 2mb maxmemory-policy allkeys-lru}
+    - run: {in: Pod/redis-2, container: redis, command: redis-cli -e CONFIG SET maxmemory 2mb maxmemory-policy allkeys-lru}

@@ -1,0 +1,360 @@
+"""Every matcher of the shop accepts what is promised, refuses what is broken, and says why in the promised words."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from decimal import Decimal
+from typing import Any
+
+import pytest
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import served
+from holdfast.clients import answers
+from holdfast.clients.http import Answer
+from holdfast.observer.ledger import LedgerVerdict
+from holdfast.observer.verdicts import Verdict
+from holdfast.scenario import comparison
+from holdfast.scenario.incident import Judged, keeps_the_promise
+from holdfast.scenario.installation import Versions
+from holdfast.stores.postgres import ledger, replication_at_rest
+from holdfast.stores.redis import durability, writer
+from holdfast.web import request_logs
+from holdfast_examples.common.binding import sales
+from holdfast_examples.jewelry_shop.binding import following
+from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person
+from holdfast_examples.jewelry_shop.binding.sales import books, concurrent_sales, opening, selling
+from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.binding.tenants import isolation
+
+OK = Answer("GET", "/x", 200, '{"status": "ok", "version": "1.0.0"}', {"x-request-id": "a"}, 0.1)
+READ_ONLY = Answer("POST", "/x", 503, '{"error": "database_read_only", "reason": "connected to a follower"}')
+SOLD = Answer("POST", "/sale", 201, '{"sale_number": "SALE-20260101-000001", "status": "COMPLETED", "total": "825.00"}')
+SOLD_TOO = replace(SOLD, text=SOLD.text.replace("000001", "000002"))
+FEW = Answer("POST", "/sale", 400, '{"code": "insufficient_stock", "available": 0, "requested": 1}')
+SHOP = OpenShop("t", "e2e-a", "Goldregen", "b", "t1", Person("o", "x", "O"), Person("e", "x", "E"), OK)
+PIECE = Piece("p", "RING-1", {"quantity": 2}, {})
+STORE: Any = Store(SHOP, None, None, [PIECE])  # type: ignore[arg-type]  # no matcher here uses its sessions
+
+ITEM = {
+    "id": "p",
+    "sku": "RING-1",
+    "quantity": 9,
+    "booked": 9,
+    "stocked": 10,
+    "sold": 1,
+    "tenant_id": "t",
+    "branch_shop": "t",
+    "category_shop": "t",
+}
+SALE = {
+    "id": "s",
+    "sale_number": "SALE-20260101-000001",
+    "subtotal": "750.00",
+    "discount_amount": "0.00",
+    "tax": "75.00",
+    "total": "825.00",
+    "lines": "750.00",
+}
+LINE = {
+    "id": "l",
+    "quantity": 1,
+    "unit_price": "750.00",
+    "discount": "0.00",
+    "subtotal": "750.00",
+    "tenant_id": "t",
+    "sale_shop": "t",
+    "item_shop": "t",
+}
+BOOKS = books.Books("e2e-a", [ITEM], [SALE], [LINE], Decimal(10))
+
+
+def books_of(*, item: Any = None, sale: Any = None, line: Any = None) -> books.Books:
+    return replace(BOOKS, items=[ITEM | (item or {})], sales=[SALE | (sale or {})], lines=[LINE | (line or {})])
+
+
+LEDGER = LedgerVerdict("the leader", 500, 250, 500, (), (), (), (), 0, 0)
+LOST = replace(LEDGER, lost=["sales-000001", "sales-000002"])
+LOOK = isolation.Look("Goldregen", "/api/sales/", frozenset("ab"), frozenset("ab"))
+FENCE = {"name": "sales", "enabled": True, "forced": True, "policies": 1, "all_policies": 1, "owner": "jewelry_owner"}
+RIGHTS = {"superuser": False, "bypasses": False}
+SERVED = served.Served(3000, 0, [], 0.2, 3000, gap=0.4)
+FOLLOW = following.Follow("django-a", True, 1.5)
+
+
+class Case:
+    """A matcher, something it accepts, and things it refuses, each with words of the mismatch."""
+
+    def __init__(self, matcher: ComplaintMatcher[Any], good: Any, *bad: tuple[Any, str]) -> None:
+        self.matcher, self.good, self.bad = matcher, good, bad
+
+
+CASES: dict[str, Callable[[], Case]] = {
+    "answered": lambda: Case(
+        answers.answered(200),
+        OK,
+        (READ_ONLY, "application is connected to a follower: read-only transaction"),
+        (Answer("GET", "/x", 0, error="timed out"), "answered not at all: no answer came (timed out"),
+        (replace(OK, status=302), "302"),
+    ),
+    "answered in time": lambda: Case(
+        answers.answered_within(200, 2), OK, (replace(OK, seconds=2.5), "2.50 s"), (READ_ONLY, "503")
+    ),
+    "tells": lambda: Case(
+        answers.tells(status="COMPLETED", total="825.00"),
+        SOLD,
+        (replace(SOLD, text=SOLD.text.replace("825", "824")), "total is '824.00' instead of '825.00'"),
+        (READ_ONLY, "read-only transaction"),
+    ),
+    "books add up": lambda: Case(
+        books.adds_up(),
+        BOOKS,
+        (books_of(item={"quantity": 10, "booked": 10}), "stock unchanged after a confirmed sale: RING-1 had 10, sold"),
+        (books_of(item={"sold": 11, "quantity": 0}), "more pieces sold than were in stock"),
+        (books_of(item={"quantity": 7}), "stock lowered by a refused sale"),
+        (books_of(item={"booked": 8}), "adjustments of RING-1 add up to 8"),
+        (books_of(item={"quantity": -1, "sold": 11}), "stock below zero"),
+        (books_of(sale={"total": "824.99"}), "750.00 - 0.00 + 75.00 is not 824.99"),
+        (books_of(sale={"tax": "75.01", "total": "825.01"}), "tax 75.01 is not 10 %"),
+        (books_of(sale={"lines": "749.00"}), "lines add up to 749.00"),
+        (books_of(sale={"sale_number": "17"}), "17 is no number of a sale"),
+        (replace(BOOKS, sales=[SALE, SALE]), "was given 2 times"),
+        (books_of(line={"subtotal": "1.00"}), "is 1.00 instead of 750.00"),
+        (books_of(line={"item_shop": "other"}), "without its sale and goods in the same shop"),
+        (books_of(item={"branch_shop": "other"}), "branch or category of another shop"),
+    ),
+    "all books": lambda: Case(
+        concurrent_sales.all_add_up(books.adds_up()),
+        concurrent_sales.AllBooks([BOOKS]),
+        (concurrent_sales.AllBooks([]), "no sale was found"),
+        (concurrent_sales.AllBooks([books_of(item={"quantity": 7})]), "refused sale"),
+    ),
+    "rush": lambda: Case(
+        sales.confirms_exactly(2),
+        concurrent_sales.Rush(STORE, PIECE, [SOLD, SOLD_TOO, FEW]),
+        (
+            concurrent_sales.Rush(STORE, PIECE, [SOLD, SOLD_TOO, SOLD]),
+            "more pieces sold than were in stock: 3 of 2",
+        ),
+        (concurrent_sales.Rush(STORE, PIECE, [SOLD, SOLD]), "share 1 numbers"),
+        (concurrent_sales.Rush(STORE, PIECE, [SOLD, READ_ONLY]), "1 sales were confirmed"),
+    ),
+    "own rows": lambda: Case(
+        isolation.show_each_its_own(),
+        isolation.Sights([LOOK]),
+        (
+            isolation.Sights([replace(LOOK, seen=frozenset("abc"))]),
+            "rows of another shop were returned: Goldregen saw 1",
+        ),
+        (isolation.Sights([replace(LOOK, seen=frozenset("a"))]), "does not see 1 of its own"),
+        (isolation.Sights([replace(LOOK, seen=frozenset(), own=frozenset())]), "nothing was stored"),
+    ),
+    "access rules": lambda: Case(
+        isolation.protect_every_table(),
+        isolation.RowSecurity([FENCE], "jewelry_app", [RIGHTS]),
+        (isolation.RowSecurity([FENCE | {"forced": False}], "jewelry_app", [RIGHTS]), "sales is not fenced"),
+        (isolation.RowSecurity([FENCE | {"all_policies": 2}], "jewelry_app", [RIGHTS]), "2 policies"),
+        (isolation.RowSecurity([FENCE], "jewelry_owner", [RIGHTS]), "belongs to the application's own role"),
+        (isolation.RowSecurity([FENCE], "jewelry_app", [RIGHTS | {"superuser": True}]), "is superuser"),
+        (isolation.RowSecurity([FENCE], "jewelry_app", [RIGHTS | {"bypasses": True}]), "may bypass"),
+        (isolation.RowSecurity([FENCE], "jewelry_app", []), "does not exist"),
+        (isolation.RowSecurity([], "jewelry_app", [RIGHTS]), "no table"),
+    ),
+    "well": lambda: Case(
+        without_complaints("every answer in time", lambda asked: asked.trouble(2)),
+        request_logs.CustomerRequests([OK]),
+        (request_logs.CustomerRequests([replace(OK, status=302)]), "302"),
+        (request_logs.CustomerRequests([replace(OK, seconds=3)]), "took 3.00 s"),
+        (request_logs.CustomerRequests([]), "nobody asked"),
+    ),
+    "version": lambda: Case(
+        request_logs.come_from(Versions("1.0.0", {})),
+        request_logs.CustomerRequests([OK]),
+        (
+            request_logs.CustomerRequests([replace(OK, text='{"status": "ok", "version": "0.9"}')]),
+            "version 0.9, installed is 1.0.0",
+        ),
+    ),
+    "known": lambda: Case(
+        request_logs.know_every_question(),
+        request_logs.RequestLogs(frozenset("a"), {"application": {"d1": frozenset("a"), "d2": frozenset()}}),
+        (request_logs.RequestLogs(frozenset("ab"), {"application": {"d1": frozenset("a")}}), "1 of 2 requests"),
+        (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "not in the log of the application"),
+        (
+            request_logs.RequestLogs(frozenset("ab"), {"application": {"d1": frozenset("a")}}, {"application": 3}),
+            "logged under another customer's number: one stands in 3 lines",
+        ),
+    ),
+    "spread": lambda: Case(
+        request_logs.every_instance_served(),
+        request_logs.RequestLogs(frozenset("ab"), {"application": {"d1": frozenset("a"), "d2": frozenset("b")}}),
+        (
+            request_logs.RequestLogs(frozenset("a"), {"application": {"d1": frozenset("a"), "d2": frozenset()}}),
+            "d2 has served none",
+        ),
+        (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "no ready instance"),
+    ),
+    "nobody found": lambda: Case(
+        request_logs.find_nobody(),
+        request_logs.CustomerRequests([replace(OK, status=404)]),
+        (request_logs.CustomerRequests([replace(OK, status=404), OK]), "200"),
+        (request_logs.CustomerRequests([]), "nobody asked"),
+    ),
+    "unknown": lambda: Case(
+        request_logs.know_no_question(),
+        request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset()}}),
+        (request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset("a")}}), "front has seen the question"),
+    ),
+    "stock left": lambda: Case(
+        sales.leaves(9),
+        sales.Remaining(10, 9, 9),
+        (sales.Remaining(10, 10, 10), "stock unchanged after a confirmed sale"),
+        (sales.Remaining(10, 9, 10), "9 shown, 10 stored"),
+        (sales.Remaining(10, 90, 90), "90 shown"),
+    ),
+    "same": lambda: Case(
+        comparison.has_no_differences(),
+        comparison.Compared("x", []),
+        (comparison.Compared("x", ["1 unapplied migration: sales.0003_receipts"]), "1 unapplied migration: sales.0003"),
+    ),
+    "copies": lambda: Case(
+        replication_at_rest.is_visible_on(2),
+        replication_at_rest.Copies(["a", "b"], ["a", "b"]),
+        (replication_at_rest.Copies(["a", "b"], ["a"]), "visible on 1 of 2"),
+        (replication_at_rest.Copies(["a"], ["a"]), "visible on 1 of 1"),
+    ),
+    "read-only followers": lambda: Case(
+        replication_at_rest.are_refused_as_read_only(),
+        replication_at_rest.WriteAttempts([("db-1", "25006")]),
+        (replication_at_rest.WriteAttempts([("db-1", "")]), "db-1 accepted a write"),
+        (replication_at_rest.WriteAttempts([("db-1", "42501")]), "refused with 42501"),
+    ),
+    "basket": lambda: Case(
+        durability.lies_on_the_master("basket"),
+        durability.ValuePlace("redis-0", "redis-0.x", True, True),
+        (durability.ValuePlace("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
+        (durability.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
+    ),
+    "ledger": lambda: Case(
+        ledger.keeps_every_confirmed_write(1),
+        ledger.ReadBack([LEDGER]),
+        (ledger.ReadBack([LOST]), "confirmed sales missing after failover: 2"),
+        (ledger.ReadBack([replace(LEDGER, duplicates=["sales-000001"])]), "1 duplicated"),
+        (ledger.ReadBack([replace(LEDGER, altered=["sales-000001"])]), "1 altered"),
+        (ledger.ReadBack([replace(LEDGER, phantom=["sales-000001"])]), "1 phantom"),
+    ),
+    "verdict": lambda: Case(
+        keeps_the_promise("x"),
+        Judged(Verdict("kept", "2 s")),
+        (
+            Judged(
+                Verdict("broken", "away for 44 s"), ["lease of 80 s makes takeover slower than 30 s"], [("bar", "89 s")]
+            ),
+            "lease of 80 s makes takeover slower than 30 s; away for 44 s; bar 89 s",
+        ),
+    ),
+    "following": lambda: Case(
+        following.all_follow_within(10),
+        following.Followed([FOLLOW]),
+        (following.Followed([replace(FOLLOW, seconds=None, told="read-only")]), "keep talking to the former leader"),
+        (following.Followed([replace(FOLLOW, seconds=11.0)]), "wrote 11.0 s after"),
+        (following.Followed([replace(FOLLOW, same_life=False)]), "django-a was restarted"),
+        (following.Followed([]), "no instance"),
+    ),
+    "turned away": lambda: Case(
+        served.turned_away_at_most(1.0),
+        replace(SERVED, failed=30),
+        (replace(SERVED, failed=31, told=["31 x cut"]), "31 of 3000 requests failed: 31 x cut"),
+        (replace(SERVED, failed=31, told=["31 x cut"], causes=["all instances out"]), "all instances out; 31 of 3000"),
+        (replace(SERVED, hidden=["e was in service before anybody listened there"]), "before anybody listened"),
+    ),
+    "speed": lambda: Case(served.were_served_within(95, 2), SERVED, (replace(SERVED, p95=3.0), "3.00 s")),
+    "gap": lambda: Case(
+        served.were_never_all_refused_for(1.0), SERVED, (replace(SERVED, gap=1.2), "nobody was answered for 1.20 s")
+    ),
+    "taken out": lambda: Case(
+        served.never_taken_out(),
+        served.TakenOut([], 3),
+        (served.TakenOut(["a", "b", "c"], 3), "all instances taken out of service because the cache was away"),
+        (served.TakenOut(["a"], 3), "1 of 3 instances"),
+        (served.TakenOut([], 0), "no instance in service"),
+    ),
+    "copied writes": lambda: Case(
+        writer.keeps_every_copied_write(),
+        writer.CopiesRead([LEDGER]),
+        (writer.CopiesRead([LOST]), "2 lost"),
+        (writer.CopiesRead([replace(LEDGER, lost=["x"] * 300)]), "cache master came back empty"),
+    ),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_what_is_promised_is_accepted(name: str) -> None:
+    case = CASES[name]()
+    assert case.matcher.matches(case.good), mismatch(case.matcher, case.good)
+
+
+@pytest.mark.parametrize(
+    ("name", "index"), [(name, index) for name in CASES for index in range(len(CASES[name]().bad))]
+)
+def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None:
+    case = CASES[name]()
+    value, words = case.bad[index]
+    assert not case.matcher.matches(value)
+    assert words in mismatch(case.matcher, value)
+
+
+@pytest.mark.parametrize("kind", ["unknown", "inconclusive", "invalid"])
+def test_a_measurement_that_says_nothing_is_never_a_verdict(kind: Any) -> None:
+    with pytest.raises(Unknown):
+        keeps_the_promise("x").matches(Judged(Verdict(kind, "only 12 of 200")))
+
+
+def test_too_few_confirmed_writes_are_unknown() -> None:
+    few = replace(LEDGER, confirmed=210, confirmed_before=190)
+    with pytest.raises(Unknown):
+        ledger.keeps_every_confirmed_write(1).matches(ledger.ReadBack([few]))
+    with pytest.raises(Unknown):
+        writer.keeps_every_copied_write().matches(writer.CopiesRead([few]))
+
+
+def test_a_ledger_that_was_read_at_too_few_places_is_unknown() -> None:
+    with pytest.raises(Unknown, match="1 places instead of 3"):
+        ledger.keeps_every_confirmed_write(3).matches(ledger.ReadBack([LEDGER]))
+
+
+def test_too_few_requests_are_unknown() -> None:
+    with pytest.raises(Unknown):
+        served.turned_away_at_most(1.0).matches(replace(SERVED, requests=2999))
+    with pytest.raises(Unknown, match="nobody asked"):
+        served.were_never_all_refused_for(1.0).matches(replace(SERVED, gap=1.2, pause=0.3))
+    with pytest.raises(Unknown, match="not 99 %"):
+        served.were_served_within(99, 2).matches(SERVED)
+
+
+def test_a_day_that_is_good_but_late_is_broken() -> None:
+    day = selling.WorkingDay(None, sales.Remaining(10, 9, 9), 31.0)  # type: ignore[arg-type]  # its sale is not looked at
+    assert "31.0 s" in mismatch(selling.succeeds_within(30), day)
+    assert selling.succeeds_within(30).matches(replace(day, seconds=3.0))
+
+
+@pytest.mark.parametrize(
+    ("shipped", "planned", "applied", "found"),
+    [
+        (["sales.0001_a"], [], {"sales.0001_a"}, []),
+        (["sales.0001_a", "sales.0003_b"], ["sales.0003_b"], {"sales.0001_a"}, ["1 unapplied migration: sales.0003_b"]),
+        (["a.1", "a.2"], ["a.2"], {"a.1", "a.2"}, ["1 unapplied migration: a.2"]),
+        (["a.1"], [], {"a.1", "b.1"}, ["the database has what the application does not ship: b.1"]),
+    ],
+)
+def test_layout_changes_are_compared_both_ways(
+    shipped: list[str], planned: list[str], applied: set[str], found: list[str]
+) -> None:
+    assert opening.unapplied(shipped, planned, applied) == found
+
+
+def test_values_are_compared_as_what_they_mean() -> None:
+    assert comparison.differences({"a": "750.00", "b": 1}, {"a": 750, "b": "1"}, ["a", "b"]) == []
+    assert comparison.differences({"a": "9"}, {"a": "90"}, ["a"]) == ["a is 90 instead of 9"]

@@ -1,0 +1,30 @@
+"""How the cloud refuses what it must not or cannot do, by the reasons that the features name."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from holdfast.scenario.refusals import Reason
+
+
+def _reason(text: str, *ways: tuple[int, str]) -> Reason:
+    first, *others = (Reason(text, status, {"error.code": code}) for status, code in ways)
+    return Reason(text, first.status, first.told, also=others)
+
+
+_ALL = (
+    Reason("the certificate is not valid", 0),  # the connection ends without an answer
+    _reason("only the gateway may call", (403, "caller_not_allowed")),
+    _reason("no workloads are taken there", (404, "not_found")),
+    _reason("the signature is not valid", (401, "auth_missing"), (401, "auth_signature")),
+    _reason("a server speaks only for itself", (401, "auth_sender")),
+    _reason("the command is not fresh", (401, "auth_stale"), (401, "auth_replayed")),
+    _reason("the sign-in cannot be finished", (401, "bad_state"), (400, "bad_code")),
+    _reason("nobody is signed in", (401, "bad_token")),
+    _reason("it contains a mistake", (422, "invalid_request"), (413, "too_large")),
+    _reason("there is no such workload", (404, "not_found")),
+    _reason("there is no such server", (404, "unknown_node")),
+    _reason("another order has this id", (409, "conflicting_order")),
+    _reason("no server offers what it needs", (409, "no_suitable_node")),
+)
+REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}

@@ -1,0 +1,221 @@
+"""What only the cloud has that can be hit on purpose."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from hamcrest import equal_to
+
+from holdfast.base.waiting import Unknown
+from holdfast.checks.victims import CRASHES, SHUT_DOWN, Victim
+from holdfast.configuration.overrides import change
+from holdfast.faults.base import Fault, Injection
+from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.packet_drop import PacketsDropped
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.proof import seen
+from holdfast.faults.releases import Released
+from holdfast.faults.scripts import Processes
+from holdfast.faults.sizes import InstanceAdded
+from holdfast.kube import Cluster
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.incident import Incident, let_happen
+from holdfast.scenario.workloads import Pod, Workload, all_pods
+from holdfast.scenario.world import World
+from holdfast.workloads.replacement import await_full_number, stop_all
+from holdfast_examples.persys_cloud.binding.access import decoys
+from holdfast_examples.persys_cloud.binding.checks import count_from_now
+from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.operating import announced, leading
+from holdfast_examples.persys_cloud.binding.operating.announced import Out
+from holdfast_examples.persys_cloud.binding.operating.parts_at_work import Before
+from holdfast_examples.persys_cloud.binding.settings import AGENT, DNS, GATEWAY, SCHEDULER
+
+_LONGEST_S = 150.0  # after which the janitor ends what a later sentence is to end, also when the suite has died
+_REPLACED, _CUT_OFF = "is replaced", "is cut off from the schedulers"
+
+
+@dataclass(slots=True)
+class _AskedToEnd(PodDeleted):
+    """A pod is deleted, and the scenario goes on while it ends: what it does meanwhile is what is promised."""
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """It is on its way out, or gone."""
+
+        def stays() -> bool:
+            pods = (pod["metadata"] for pod in cluster.list("pods", self.namespace))
+            return any(one["name"] == self.pod and "deletionTimestamp" not in one for one in pods)
+
+        seen(lambda _: stays(), equal_to(False), within, f"The pod {self.pod} must be asked to end")
+        return f"pod {self.pod} was asked to end"
+
+
+def _strike(world: World, fault: Fault, hit: Sequence[Pod]) -> Injection:
+    """The first fault under the eyes of customers is the incident: they are judged from then on."""
+    ready = injector(world)
+    if world.find_incident(Incident):
+        injection = ready.inject(fault, [], hit, alongside=True)
+    else:
+        injection = let_happen(world, fault, hit, alongside=ready.struck)
+    count_from_now(world)
+    return injection
+
+
+def _lose(world: World, fault: Fault, pod: Pod) -> None:
+    """Returns when its container runs again, or the pod is gone; the next limits count from then."""
+    injection = _strike(world, fault, [pod])
+    injector(world).end(injection, [traffic.run] if (traffic := world.find_traffic()) else [])
+    count_from_now(world)
+
+
+def _leader(world: World) -> tuple[Workload, Pod]:
+    injector(world)  # its look at everything comes first: the leader may change meanwhile
+    return world.the(Workload, SCHEDULER), leading.leader(cloud_of(world))
+
+
+def _crash_leader(world: World) -> None:
+    schedulers, pod = _leader(world)
+    _lose(world, schedulers.lost(pod, "killed"), pod)
+
+
+def _shut_leader_down(world: World) -> None:
+    _, pod = _leader(world)
+    _strike(world, _AskedToEnd(world.installation.namespace, pod.name), [pod])
+
+
+def _freeze_leader(world: World, seconds: float) -> None:
+    schedulers, pod = _leader(world)
+    world.things.put(Out(pod.name))
+    _strike(world, schedulers.frozen([pod], seconds), [pod])
+
+
+def _replace_one(world: World) -> None:
+    schedulers = world.the(Workload, SCHEDULER)
+    pod = schedulers.ready_pods()[0]
+    world.things.put(Before(frozenset(one.uid for one in all_pods(world.installation))))
+    _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
+
+
+def _replace_all(world: World) -> None:
+    schedulers = world.the(Workload, SCHEDULER)
+    for pod in schedulers.ready_pods():
+        _lose(world, schedulers.lost(pod), pod)
+        await_full_number(world, SCHEDULER)
+    count_from_now(world)
+
+
+def _replace_together(world: World) -> None:
+    schedulers = world.the(Workload, SCHEDULER)
+    for pod in schedulers.ready_pods():
+        _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
+    await_full_number(world, SCHEDULER)
+    count_from_now(world)
+
+
+def _delete_entry(world: World) -> None:
+    """The scheduler itself is to mend it."""
+    cloud, (_, pod) = cloud_of(world), _leader(world)
+    if not cloud.records.delete(announced.entries_of(cloud) + pod.name):
+        raise Unknown(f"{pod.name} has no entry that could be deleted")
+    count_from_now(world)
+
+
+def _this_server(world: World) -> tuple[PersysCloud, Pod]:
+    cloud = cloud_of(world)
+    found = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.server]
+    if not found:
+        raise Unknown("no step has named a server yet")
+    return cloud, found[0]
+
+
+def _engine(cloud: PersysCloud, pod: Pod) -> Place:
+    return Place(cloud.namespace, pod.name, cloud.own.engine)
+
+
+def _lose_server(how: Callable[[PersysCloud, Pod], Fault], world: World) -> None:
+    cloud, pod = _this_server(world)
+    _lose(world, how(cloud, pod), pod)
+    await_full_number(world, AGENT)
+
+
+def _freeze_engine(world: World, seconds: float) -> None:
+    cloud, pod = _this_server(world)
+    _strike(world, ProcessesFrozen([_engine(cloud, pod)], [Processes.MAIN], seconds), [pod])
+
+
+def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
+    cloud, pod = _this_server(world)
+    inward = [(one.ip, cloud.profile.entry(AGENT).port) for one in cloud.parts.ready_pods(SCHEDULER)]
+    outward = [cloud.profile.entry(SCHEDULER).port] if both_ways else []
+    _strike(world, PacketsDropped(_engine(cloud, pod), inward, outward, seconds), [])
+
+
+def _add_server(world: World) -> None:
+    cloud = cloud_of(world)
+    _strike(world, fault := InstanceAdded(cloud.namespace, cloud.profile.entry(AGENT).name, _LONGEST_S), [])
+    cloud.server = fault.added
+
+
+def _empty_dns(world: World) -> None:
+    """It is started anew with other settings, and answers every question with: no such name."""
+    cloud = cloud_of(world)
+    entry = cloud.profile.entry(DNS)
+    changed = {"spec": {"containers": [{"name": entry.container, "args": cloud.own.empty_dns}]}}
+    _strike(world, Released(cloud.namespace, entry.name, changed, "settings without names", _LONGEST_S), [])
+
+
+def _take_address_away(world: World) -> None:
+    change(world, GATEWAY, {"PROW_SCHEDULER_ADDR": ""}, "no configured address")
+
+
+def _false(certificate: Callable[[PersysCloud], Mapping[str, str]]) -> dict[str, Callable[[World], None]]:
+    return {"is announced": lambda world: decoys.announce(world, certificate(cloud_of(world)))}
+
+
+def _agent_killed(cloud: PersysCloud, pod: Pod) -> Fault:
+    return cloud.the(Workload, AGENT).lost(pod, "killed")
+
+
+def _engine_killed(cloud: PersysCloud, pod: Pod) -> Fault:
+    return ProcessesKilled(_engine(cloud, pod), [Processes.APPLICATION])
+
+
+def _pod_deleted(cloud: PersysCloud, pod: Pod) -> Fault:
+    return PodDeleted(cloud.namespace, pod.name, by_force=True)
+
+
+OWN = [
+    Victim(
+        "the leading scheduler", {CRASHES: _crash_leader, SHUT_DOWN: _shut_leader_down}, {"freezes": _freeze_leader}
+    ),
+    Victim("one scheduler", {_REPLACED: _replace_one}),
+    Victim(
+        "every scheduler",
+        {f"{_REPLACED}, one after the other": _replace_all, f"{_REPLACED} at once": _replace_together},
+    ),
+    Victim("the entry of a scheduler", {"is deleted from the database": _delete_entry}),
+    Victim("a false scheduler with a certificate of another authority", _false(decoys.of_another_authority)),
+    Victim("a false scheduler with a certificate for another name", _false(decoys.for_another_name)),
+    Victim("the gateway", {"loses its configured address": _take_address_away}),
+    Victim("the agent of this server", {CRASHES: partial(_lose_server, _agent_killed)}),
+    Victim("the engine of this server", {CRASHES: partial(_lose_server, _engine_killed)}, {"freezes": _freeze_engine}),
+    Victim("this server", {_REPLACED: partial(_lose_server, _pod_deleted)}),
+    Victim(
+        "one of the servers",  # which is "this server" from then on
+        {_CUT_OFF: partial(_cut, seconds=_LONGEST_S, both_ways=True)},
+        {_CUT_OFF: partial(_cut, both_ways=True)},
+    ),
+    Victim("the way to this server", troubles={"is cut": partial(_cut, both_ways=False)}),
+    Victim("a new server", {"joins": _add_server}),
+    Victim(
+        "the DNS server",
+        {
+            "is stopped": lambda world: stop_all(world, DNS, _LONGEST_S),
+            "forgets every name": _empty_dns,
+            "is as before": announced.restore_dns,
+        },
+    ),
+]

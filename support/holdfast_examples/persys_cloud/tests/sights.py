@@ -1,0 +1,135 @@
+"""What the cloud's witnesses say when all is as promised; each test and control changes one thing of it."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from typing import Any
+
+from holdfast.clients import dns
+from holdfast.clients.http import Answer
+from holdfast.observer.attempts import Attempt, Outcome
+from holdfast.scenario.workloads import Pod
+from holdfast_examples.persys_cloud.binding.access.signatures import Commands, signature
+from holdfast_examples.persys_cloud.binding.cloud import Order
+from holdfast_examples.persys_cloud.binding.engines import Container, Event
+from holdfast_examples.persys_cloud.binding.operating.announced import InUse, Listed
+from holdfast_examples.persys_cloud.binding.operating.counts import Comparison, Figures
+from holdfast_examples.persys_cloud.binding.operating.leaks import FILES, MEMORY, THREADS, Level, Sample
+from holdfast_examples.persys_cloud.binding.operating.order_book import Book
+from holdfast_examples.persys_cloud.binding.operating.trails import Trail
+from holdfast_examples.persys_cloud.binding.workloads.bystanders import Bystanders
+from holdfast_examples.persys_cloud.binding.workloads.details import Details
+from holdfast_examples.persys_cloud.binding.workloads.mishaps import Counted, Repaired, Statistics
+from holdfast_examples.persys_cloud.binding.workloads.printed import Output
+from holdfast_examples.persys_cloud.binding.workloads.sights import Sight
+from holdfast_examples.persys_cloud.binding.workloads.stories import Change, Story
+
+
+def answer(status: int = 200, headers: dict[str, str] | None = None, **body: Any) -> Answer:
+    return Answer("POST", "/workloads/schedule", status, json.dumps(body), headers or {}, 0.01)
+
+
+def asked(start: float, outcome: Outcome = "ok", took: float = 0.01, status: int = 200, error: str = "") -> Attempt:
+    return Attempt("page", round(start * 10), start, start, start + took, outcome, error, status)
+
+
+def pod(name: str, *, ready: bool) -> Pod:
+    return Pod(name, name, "10.0.0.1", "machine", ready, "1", {}, 0, False, "")
+
+
+ACCEPTED = answer(workloadId="w", nodeId="a", repeated=False)
+ORDER = Order({"id": "w"}, answers=[ACCEPTED])
+ON_A, ON_B = Container("a", "c1", "w", "w", True), Container("b", "c2", "w", "w", True)
+RECORD = {"status": "Running", "statusReason": "it runs", "nodeId": "a"}
+RUNS = Sight(ORDER, RECORD, "Running", [ON_A])
+MOVED = Sight(ORDER, RECORD | {"nodeId": "b"}, "Running", [ON_A, ON_B])
+JOB = Order({"id": "w", "envVars": {"PRINT_LINES": "2"}}, "Failed", exit_code=3, cause="exit code 3")
+ENDED = {"status": "Failed", "statusReason": "it has ended with exit code 3", "exitCode": 3}
+FAILED = Sight(JOB, ENDED, "Failed", [replace(ON_A, running=False, exit_code=3)])
+OUTPUT = Output(JOB, answer(logs=["line 1", "warn", "line 2"], truncated=False), 900)
+
+START, END = Event("w", "c1", "start", 1.0), Event("w", "c1", "die", 10.0)
+
+
+def story(*changes: tuple[str, float], order: Order = ORDER, events: tuple[Event, ...] = (START,)) -> Story:
+    return Story(order, [Change(status, "because", at) for status, at in (("Scheduled", 0.0), *changes)], events)
+
+
+_ORDERED = {
+    "id": "w",
+    "image": "web",
+    "command": ["/bin/web"],
+    "envVars": {"A": "b"},
+    "ports": ["20080:80"],
+    "volumes": ["data:/data"],
+    "labels": {"node": "a"},
+    "resources": {"cpu_usage": 0.25, "memory_usage": 48},
+}
+_HOST = {
+    "PortBindings": {"80/tcp": [{"HostPort": "20080"}]},
+    "NanoCpus": 250_000_000,
+    "Memory": 48 * 2**20,
+    "CapAdd": [],
+    "Privileged": False,
+    "NetworkMode": "bridge",
+}
+
+
+def details(variables: dict[str, str] | None = None, **host: Any) -> Details:
+    engine = {
+        "Config": {"Image": "web", "Cmd": ["/bin/web"]},
+        "HostConfig": _HOST | host,
+        "Mounts": [{"Name": "w_data", "Destination": "/data"}],
+    }
+    return Details(_ORDERED, _ORDERED, engine, variables or {"A": "b", "PATH": "/bin"}, {"node": "a", "disk": "ssd"})
+
+
+REPAIRED = Repaired("Restart", {"repairCount": 1, "lastAction": "Restart", "lastActionSuccess": True}, 2, False, ["s1"])
+COUNTED = Counted(
+    Statistics({"Restart": 4, "Move": 1}, 2, {"Restart": 10.0}),
+    Statistics({"Restart": 6, "Move": 1}, 2, {"Restart": 14.0}),
+    {"Restart": [1.5, 3.0]},
+)
+ALONE = Bystanders([ORDER], [ON_A, Container("a", "c9", "w-backup", "", True)], [START], {"w": RECORD}, {}, "w-backup")
+BOOK = Book(["w"], ["x"], ["w"], [ON_A])
+LISTED = Listed({"s1": "10.0.0.1:8085"}, {"s1": "10.0.0.1:8085"}, ["s1"], ["s1"], [], dns.NO_SUCH_NAME)
+
+
+def in_use(source: str = "discovery", address: str = "10.0.0.1:8085") -> InUse:
+    page = answer(source=source, prow_scheduler=address, schedulers=[{"address": address}])
+    return InUse({"g1": page}, {"g1": answer(headers={"x-instance": "s1"})}, LISTED.named, ["g1"])
+
+
+def commands(key: bytes = b"key") -> Commands:
+    stamp = {"x-persys-sender": "s1", "x-persys-timestamp": "1", "x-persys-nonce": "n"}
+    headers = stamp | {"x-persys-signature": signature(key, "POST", "/docker/run", "t-1", list(stamp.values()), "{}")}
+    return Commands([{"line": "POST /docker/run HTTP/1.1", "headers": headers, "body": "{}"}], "t-1", b"key")
+
+
+def comparison(label: str = "accepted", counted: float = 3) -> Comparison:
+    def figures(label: str, orders: float) -> Figures:
+        others = {"database": "etcd_server_has_leader", "DNS server": "coredns_dns_requests_total"}
+        pages = {(part, "one"): {(name, ""): 1.0} for part, name in others.items()}
+        return Figures(pages | {("scheduler", "s1"): {("orders_total", f'outcome="{label}"'): orders}})
+
+    rises: dict[tuple[str, ...], int] = {("scheduler", "orders_total", "accepted"): 2}
+    return Comparison(figures("accepted", 1), figures(label, counted), rises, {}, "hf-")
+
+
+def level(megabytes: int = 70, files: int = 12, records: int = 0, at: float = 0.0) -> Level:
+    return Level(Sample(at, {"s1": {MEMORY: megabytes * 2**20, FILES: files, THREADS: 5}}), {"a": 4000}, records)
+
+
+def trail(placed_at: int = 1, severity: str = "INFO") -> Trail:
+    def line(event: str, second: int) -> dict[str, str]:
+        return {
+            "event": event,
+            "request_id": "r1",
+            "ts": f"2026-01-01T00:00:0{second}Z",
+            "level": severity,
+            "msg": event,
+        }
+
+    scheduler = [line("placed", placed_at), line("handover", 2), line("repair", 5)]
+    return Trail({"scheduler": scheduler, "agent": [line("task_started", 3), line("task_finished", 4)]}, "r1")

@@ -1,1 +1,0 @@
-"""Systems with promises of their own: what the suite knows of each, in its own words."""
