@@ -16,7 +16,7 @@ from holdfast.observer.verdicts import Measurement, Verdict, measure
 from holdfast.profiles import model
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import injector, node_faults, shaken_by_loss_of, warm_up
-from holdfast.scenario.incident import Incident, PodUsage
+from holdfast.scenario.incident import Figure, Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import THROUGH
 from holdfast.scenario.workloads import PartState, Pod, Workload
@@ -75,7 +75,7 @@ class LostNode(Incident):
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
         return [*(f"every instance was on the lost machine: {name}" for name in alone), *self.causes]
 
-    def figures(self, limit: float) -> Sequence[PodUsage]:
+    def figures(self, limit: float) -> Sequence[Figure]:
         """What was seen at each entrance."""
         del limit
         bounds = {name: one.bounds for name, one in self.looks().items()}

@@ -2,7 +2,8 @@
 
 Started before the fault, in a session of its own, so that it outlives the run.
 
-Called as `python -m holdfast.clusters.node_fault_timer MARK RUN PLATFORM END SECONDS NODE...`: RUN is the caller's process id, END
+Called as `python -m holdfast.clusters.node_fault_timer MARK RUN PLATFORM END SECONDS NODE...`:
+RUN is the caller's process id, END
 a method of the node faults.
 """
 

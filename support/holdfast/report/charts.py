@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
-    from matplotlib.figure import PodUsage
+    from matplotlib.figure import Figure
 
 OK, FAIL, INFO = "ok", "fail", "info"
 
@@ -105,13 +105,13 @@ def failover_chart(chart: FailoverChart) -> str:
     """The picture as SVG, small enough to be kept with every scenario, with its texts as text."""
     import matplotlib  # half a second: only who draws pays for it
     from matplotlib.backends.backend_svg import FigureCanvasSVG
-    from matplotlib.figure import PodUsage
+    from matplotlib.figure import Figure
 
     rows = len(chart.series)
     brackets = _brackets(chart)
     heights = [0.42 * rows + 0.25, 1.15, 0.36 * len(brackets) + 0.2]  # inches: strips, answers, lengths
     with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "holdfast", "font.family": "sans-serif"}):
-        figure = PodUsage(figsize=(_WIDTH, sum(heights) + 1.85), facecolor=_ink("paper"))
+        figure = Figure(figsize=(_WIDTH, sum(heights) + 1.85), facecolor=_ink("paper"))
         FigureCanvasSVG(figure)
         top = 1 - 1.15 / figure.get_figheight()  # below title, subtitle and two lines of labels
         grid = figure.add_gridspec(
@@ -136,7 +136,7 @@ def failover_chart(chart: FailoverChart) -> str:
         return _finished(figure)
 
 
-def _finished(figure: PodUsage) -> str:
+def _finished(figure: Figure) -> str:
     """The drawing as SVG, as large as its longest labels need, in the colours of the page that shows it."""
     drawn, about = io.StringIO(), {"Date": None, "Creator": "holdfast"}
     figure.savefig(drawn, format="svg", facecolor=_ink("paper"), metadata=about, bbox_inches="tight", pad_inches=0.2)

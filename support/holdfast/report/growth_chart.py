@@ -61,10 +61,10 @@ def growth_chart(chart: GrowthChart) -> str:
     """The picture as SVG."""
     import matplotlib  # half a second: only who draws pays for it
     from matplotlib.backends.backend_svg import FigureCanvasSVG
-    from matplotlib.figure import PodUsage
+    from matplotlib.figure import Figure
 
     with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "holdfast", "font.family": "sans-serif"}):
-        figure = PodUsage(figsize=(_WIDTH, _HEIGHT), facecolor=_ink("paper"))
+        figure = Figure(figsize=(_WIDTH, _HEIGHT), facecolor=_ink("paper"))
         FigureCanvasSVG(figure)
         grid = figure.add_gridspec(
             3, 1, height_ratios=[1, 1.1, 1], left=0.125, right=0.975, top=0.86, bottom=0.09, hspace=0.32

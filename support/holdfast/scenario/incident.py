@@ -32,7 +32,7 @@ _OUTCOMES = {"ok": OK, "fail": FAIL}  # everything else: nobody can know
 # What customers do again after a failure, in the words of the features, and how it is told that they do not.
 BACK = {"can buy": "could not buy", "are served": "were not served"}
 
-PodUsage = tuple[str, str]  # name and value
+Figure = tuple[str, str]  # name and value
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,7 @@ class Judged:
 
     verdict: Verdict
     causes: Sequence[str] = ()
-    figures: Sequence[PodUsage] = ()
+    figures: Sequence[Figure] = ()
 
     def attach(self, name: str) -> Judged:
         """Attaches the figures to the running step; the verdict itself."""
@@ -160,7 +160,7 @@ class Incident:
         return [one for one in found if one.ok and one.answered_by and one.start >= self.in_effect]
 
     def judge(
-        self, limit: float, since: Moment | None = None, causes: Sequence[str] = (), figures: Sequence[PodUsage] = ()
+        self, limit: float, since: Moment | None = None, causes: Sequence[str] = (), figures: Sequence[Figure] = ()
     ) -> Judged:
         """Whether customers were served again `limit` seconds after the fault, or after a later moment of it.
 
@@ -202,7 +202,7 @@ class Incident:
         """Why confirmed writes may be missing after it."""
         return self.causes
 
-    def figures(self, limit: float) -> Sequence[PodUsage]:
+    def figures(self, limit: float) -> Sequence[Figure]:
         """What else is worth knowing."""
         del limit
         return ()
@@ -227,7 +227,7 @@ class Incident:
             risk="" if since or not math.isfinite(self.bar.seconds) else self.bar.cause(limit),
         )
 
-    def _figures(self, seen: Measurement, limit: float, verdict: Verdict) -> list[PodUsage]:
+    def _figures(self, seen: Measurement, limit: float, verdict: Verdict) -> list[Figure]:
         bounds, evidence = seen.bounds, seen.evidence
         late = f"{evidence.late.p99 * 1000:.0f} ms; {evidence.late.worst * 1000:.0f} ms"  # milliseconds
         found = [

@@ -28,15 +28,15 @@ _BEGUN = "process_start_time_seconds"
 _SETTLED = 0.1  # of the time: by then whatever is made for the first customers has been made
 _LONGEST_S = 780.0  # customers end by themselves after 900 s, and need some of them to begin and to end
 
-PodMetrics = Mapping[str, Mapping[str, float]]  # instance -> name of a figure -> value
+MetricsByPod = Mapping[str, Mapping[str, float]]  # instance -> name of a figure -> value
 
 
 @dataclass(frozen=True, slots=True)
 class Endurance:
     """The figures of each instance that tells its memory, soon after the beginning and at the end."""
 
-    early: PodMetrics
-    late: PodMetrics
+    early: MetricsByPod
+    late: MetricsByPod
 
 
 def watch(world: World, doing: str, seconds: float) -> Endurance:
@@ -63,7 +63,7 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     return seen
 
 
-def _read(system: Installation) -> PodMetrics:
+def _read(system: Installation) -> MetricsByPod:
     pods = [(part, pod) for part in system.profile.workloads for pod in system.parts.ready_pods(part)]
     told = {pod.name: figures_of(system, part, pod) for part, pod in pods}
     return {name: figures for name, figures in told.items() if MEMORY in figures}

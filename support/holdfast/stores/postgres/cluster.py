@@ -156,7 +156,7 @@ class Postgres(Workload):
         return self._losses(view.leader.pod, replicas, asynchrony_in(view))
 
     def demand_access(self) -> None:
-        """Raises AccessDenied if a member keeps the suite out."""
+        """AccessDenied: if a member keeps the suite out."""
         pods = [pod for pod in self.pods() if not pod.leaving]
         self._access.judge(pods, {pod.name: told for pod in pods if (told := self.silence(pod.ip, _ASK_S))})
 
@@ -277,7 +277,7 @@ class Postgres(Workload):
     def _losses(
         self, leader: Pod, replicas: Sequence[Pod], known: Sequence[str] = (), *, replicated: bool = True
     ) -> list[str]:
-        """The known risks, and those of settings and tables. Raises AccessDenied if there is none but one may be hidden."""
+        """The known risks, and those of settings and tables. AccessDenied: if there is none but one may be hidden."""
 
         def sql_in(database: str) -> SqlClient:
             return self._sql_as(self._reader, database=database)

@@ -14,7 +14,7 @@ from holdfast.observer.downtime import Downtime, Moment
 from holdfast.observer.verdicts import Measurement, Verdict
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.fault_injection import injector, warm_up
-from holdfast.scenario.incident import Incident, Judged, PodUsage, judge_after_end
+from holdfast.scenario.incident import Figure, Incident, Judged, judge_after_end
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -105,7 +105,7 @@ class Failover(Incident):
             found.append(f"no member confirmed writes again: {self.system.database.view(Deadline(_LOOK_S))}")
         return found
 
-    def figures(self, limit: float) -> Sequence[PodUsage]:
+    def figures(self, limit: float) -> Sequence[Figure]:
         """Who led before and after, and the settings."""
         del limit
         direct, (leader, timeline) = self.measure(DIRECT).bounds, self.led_after()

@@ -30,7 +30,7 @@ class Manager(Protocol):
         """The members whose PostgreSQL it knows not to be running."""
 
     def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
-        """Raises AccessDenied if these errors of `named_by` mean that the suite is kept out. `pods` have answered SQL."""
+        """AccessDenied: if these errors of `named_by` mean that the suite is kept out. `pods` have answered SQL."""
 
     def settings(self) -> Mapping[str, Any]:
         """The live settings of the failover: `synchronous_mode`, `pause` and its own; empty when unreadable."""

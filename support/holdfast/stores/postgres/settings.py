@@ -12,7 +12,7 @@ from holdfast.observer.recovery_budget import RecoveryBudget
 if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients
 
-PodUsage = tuple[str, str]  # name and value
+Figure = tuple[str, str]  # name and value
 MODE = "synchronous_mode"  # whether a copy must have each write; every manager's settings have it, and `pause`
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
@@ -59,7 +59,7 @@ class FailoverSettings:
             return []
         return [f"lease of {self.lease:g} s makes takeover slower than {limit:g} s"]
 
-    def lines(self) -> list[PodUsage]:
+    def lines(self) -> list[Figure]:
         """Name and value of each setting, for the report."""
         clients = {"deadline of a request": self.deadline, "wait for a connection": self.pool_wait}
         return [

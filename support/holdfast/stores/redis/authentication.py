@@ -35,7 +35,7 @@ _REFUSALS = {
 
 
 def demand(name: str, who: str, keys: str, error: RedisAnswerError, *, proven: bool) -> None:
-    """Raises AccessDenied if an error says that the suite may not ask. `keys`: what stands before its keys in the profile.
+    """AccessDenied: if an error says that the suite may not ask. `keys`: what stands before its keys in the profile.
 
     `proven`: all have let it in before, so that a server which refuses now has come back with other settings.
     """

@@ -70,7 +70,7 @@ class _Answering(Workload):
         return "" if str(asked[0]).upper() in ("PONG", "TRUE") else f"answers {asked[0]!r}"
 
     def why_silent(self, who: str, ip: str, error: ObserverError | RedisAnswerError) -> str:
-        """A server's failure in words. Raises AccessDenied if it refuses the suite, and an error of the observer itself."""
+        """A server's failure in words. AccessDenied: if it refuses the suite, and an error of the observer itself."""
         if isinstance(error, RedisAnswerError):
             authentication.demand(self.name, who, self.keys, error, proven=self.access.proven)
         elif not str(error).startswith(f"{ip}: "):
@@ -115,7 +115,7 @@ class Redis(_Answering):
         return self.system.the(Sentinels, names[0])
 
     def view(self) -> CacheView:
-        """All servers and watchers, each asked anew. Raises AccessDenied if they keep the suite out."""
+        """All servers and watchers, each asked anew. AccessDenied: if they keep the suite out."""
         servers = [self._server(pod) for pod in self.pods() if not pod.leaving]
         if sum(one.role == "master" for one in servers) > 1:  # a broken promise, whoever else cannot be reached
             return CacheView(servers, self._watchers(), self.sentinel.quorum)
@@ -129,7 +129,7 @@ class Redis(_Answering):
         return CacheView(servers, watchers, self.sentinel.quorum)
 
     def watchers(self) -> list[SentinelView]:
-        """What each watcher knows now. Raises AccessDenied if they keep the suite out."""
+        """What each watcher knows now. AccessDenied: if they keep the suite out."""
         watchers = self._watchers()
         self.sentinels.access.judge([one.pod for one in watchers], _errors(watchers))
         return watchers

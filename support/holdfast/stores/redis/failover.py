@@ -18,7 +18,7 @@ from holdfast.report.attach import attach_table
 from holdfast.report.outages import Outage
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.fault_injection import warm_up
-from holdfast.scenario.incident import Incident, PodUsage, keeps_the_promise
+from holdfast.scenario.incident import Figure, Incident, keeps_the_promise
 from holdfast.scenario.traffic import CACHE
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -72,7 +72,7 @@ class MasterFailover(Incident):
         cause = self.bar.cause(limit)
         return [cause] if cause else []
 
-    def figures(self, limit: float) -> Sequence[PodUsage]:
+    def figures(self, limit: float) -> Sequence[Figure]:
         """Who is the master now."""
         del limit
         master = self.system.cache.view().master

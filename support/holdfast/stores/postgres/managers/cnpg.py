@@ -12,7 +12,7 @@ from holdfast.kube import Json, control_plane
 from holdfast.observer import recovery_budget
 from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres.settings import MODE, FailoverSettings, PodUsage
+from holdfast.stores.postgres.settings import MODE, FailoverSettings, Figure
 
 if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients
@@ -55,7 +55,7 @@ class OperatorSettings(FailoverSettings):
         cause = self.takeover().cause(limit)
         return FailoverSettings.blame(self, limit) if self.paused else [cause] if cause else []
 
-    def lines(self) -> list[PodUsage]:
+    def lines(self) -> list[Figure]:
         """See FailoverSettings."""
         return [("silence until a leader is lost", f"{self.checks:g} s"), *FailoverSettings.lines(self)]
 
