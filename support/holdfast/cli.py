@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 from holdfast import clusters
 from holdfast.base import locks
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import default_example, project_dir
+from holdfast.base.paths import default_example, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters.commands import CommandFailed
 from holdfast.clusters.optional import ADDABLE
@@ -217,7 +217,7 @@ def _steps(options: argparse.Namespace) -> int:
     words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
     command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
     told = subprocess.run(
-        command, cwd=project_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
+        command, cwd=workspace_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
     )
     lines = told.stdout.splitlines(keepends=True)  # behave names its runner first, which is no step
     sys.stdout.write("".join(line for line in lines if not line.startswith("USING RUNNER")))

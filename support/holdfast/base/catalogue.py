@@ -11,7 +11,7 @@ from typing import Any
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_and_own
 
 _TEXTS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")  # the keys that are read
 _HARMS = ("none", "disruptive", "destructive")
@@ -48,7 +48,7 @@ class Part:
 def promises(folder: Path | None = None) -> Mapping[str, Promise]:
     """All promises by id, of every system that has a catalogue. Raises Refusal USAGE when one has a mistake."""
     found: dict[str, Promise] = {}
-    for system, body in _catalogues(folder).items():
+    for system, body in _catalogues(folder):
         for entry in body["requirements"]:
             promise = Promise(
                 entry["id"],
@@ -68,7 +68,7 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
 def document(folder: Path | None = None) -> list[Part]:
     """Every part of the owners' documents, in their order: a list of promises, or {ids: [...], how: ..., tag: ...}."""
     found = []
-    for system, body in _catalogues(folder).items():
+    for system, body in _catalogues(folder):
         for group, parts in body.get("document", {}).items():
             for name, told in parts.items():
                 beside = dict(told) if isinstance(told, dict) else {"ids": told}
@@ -85,12 +85,12 @@ def selections() -> Mapping[str, Sequence[str]]:
 
 
 @cache
-def _catalogues(folder: Path | None) -> Mapping[str, Any]:
-    """What stands in each file, by the system that it is named after."""
-    found: dict[str, Any] = {}
-    files: dict[str, Path] = {}
+def _catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
+    """The content of each file, shipped and the workspace's, with the system that it is named after."""
+    found: dict[Path, Any] = {}
     homes: dict[str, str] = {}
-    for file in sorted((folder or project_dir() / "features" / "requirements").glob("[!.]*.yaml")):  # no editor's files
+    folders = [folder] if folder else shipped_and_own("features/requirements")
+    for file in (one for home in folders for one in sorted(home.glob("[!.]*.yaml"))):  # no editor's files
         try:
             read = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)  # all is text
             mistake = next(read.mistakes("it"), "") or next(_mistakes(read.body, file.name, homes), "")
@@ -98,12 +98,12 @@ def _catalogues(folder: Path | None) -> Mapping[str, Any]:
             mistake = f"{error}."
         if mistake:
             raise _refusal(file, mistake)
-        found[file.stem], files[file.stem] = read.body, file
-    for system, body in found.items():
+        found[file] = read.body
+    for file, body in found.items():
         for told in (told for parts in body.get("document", {}).values() for told in parts.values()):
             for unknown in (one for one in (told["ids"] if isinstance(told, dict) else told) if one not in homes):
-                raise _refusal(files[system], f"`document` names {unknown}, which is no promise.")
-    return found
+                raise _refusal(file, f"`document` names {unknown}, which is no promise.")
+    return [(file.stem, body) for file, body in found.items()]
 
 
 def _refusal(file: Path, mistake: str) -> Refusal:

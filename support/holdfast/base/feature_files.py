@@ -13,7 +13,7 @@ from typing import Any
 
 from behave.parser import Parser, ParserError, State
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import shipped_and_own, workspace_dir
 
 _MARKS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
@@ -27,7 +27,7 @@ class Unreadable(Exception):
     """A file that holds no feature that behave could run: a sentence with the place and the reason."""
 
     def __init__(self, file: Path, line: int, why: str) -> None:
-        shown = file.relative_to(project_dir()) if file.is_relative_to(project_dir()) else file
+        shown = file.relative_to(workspace_dir()) if file.is_relative_to(workspace_dir()) else file
         super().__init__(f"{shown}:{line} cannot be read: {why}.")
         self.line = line
         self.why = why
@@ -106,7 +106,7 @@ def _parsed(file: Path, language: str, _content: bytes, _cwd: Path) -> Any:
 
 
 def features_of(folder: Path | None = None) -> Iterator[tuple[Path, Any]]:
-    """The `shared` features below a folder (default: the project's) with their files, except unreadable ones."""
+    """The `shared` features below a folder (default: shipped and own) with their files, except unreadable ones."""
     for file in _files(folder):
         try:
             feature = shared(file)
@@ -126,4 +126,5 @@ def unreadable(folder: Path | None = None) -> Iterator[Unreadable]:
 
 
 def _files(folder: Path | None) -> list[Path]:
-    return sorted((folder or project_dir() / "features").rglob("*.feature"))
+    homes = [folder] if folder else shipped_and_own("features")
+    return [file for home in homes for file in sorted(home.rglob("*.feature"))]

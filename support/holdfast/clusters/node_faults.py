@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Protocol
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.paths import state_dir
 
 # A table of its own in the node: dropping it ends the cut. `ip link down` would lose the routes for good.
 CUT_TABLE = "holdfast_cut"
@@ -92,7 +92,7 @@ class ContainerNodeFaults:
         words = [str(mark), str(os.getpid()), self.engine.platform, end, str(back_after), *nodes]
         subprocess.Popen(
             [sys.executable, "-m", "holdfast.clusters.node_fault_timer", *words],
-            cwd=project_dir(),
+            cwd=_marks(),
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,

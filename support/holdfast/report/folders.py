@@ -6,15 +6,15 @@ import os
 from datetime import UTC, datetime
 from pathlib import Path
 
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import workspace_dir
 
 RUN_DIR_VARIABLE = "HOLDFAST_RUN_DIR"
 _BEGUN = "%Y%m%dT%H%M%SZ"  # how the name of a run's folder begins
 
 
 def reports_dir() -> Path:
-    """The folder of all reports in the checkout."""
-    return project_dir() / "reports"
+    """The folder of all reports in the workspace."""
+    return workspace_dir() / "reports"
 
 
 def new_run_dir(run_id: str, home: Path | None = None) -> Path:

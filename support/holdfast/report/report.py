@@ -20,7 +20,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import alone
-from holdfast.base.paths import cache_dir
+from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import toolchain
 from holdfast.report import excerpt
@@ -30,6 +30,7 @@ from holdfast.report.redaction import redact_tree
 # Seconds. Installing 159 small packages took 10 s, rendering 14 s for 4,500 scenarios: what needs longer hangs.
 _INSTALL_WITHIN = 300.0
 _RENDER_WITHIN = 300.0
+_SETTINGS = shipped_dir() / "reports"
 _NPM = "Is the npm registry reachable? "
 
 # Allure's page always asks Google to count its visitors: the loader, and the script that configures it.
@@ -58,7 +59,7 @@ def build(results_dir: Path, output: Path, *, run_name: str, history: Path | Non
     the renderer cannot be installed or fails.
     """
     if not any(results_dir.glob("*-result.json")):
-        raise Refusal(f"There are no results in {results_dir}.", "Run `uv run behave` first.", ExitCode.NOTHING_RUN)
+        raise Refusal(f"There are no results in {results_dir}.", "Run `holdfast test` first.", ExitCode.NOTHING_RUN)
     renderer = install()
     write_environment(results_dir, {})
     counted = results_dir / ".in-history"
@@ -77,7 +78,7 @@ def build(results_dir: Path, output: Path, *, run_name: str, history: Path | Non
         }
         cli = renderer / "node_modules" / "allure" / "cli.js"
         command = [str(_node()), str(cli), "generate", str(shown), "--cwd", str(renderer)]
-        _run([*command, "--config", str(reports_dir() / "allurerc.mjs")], _RENDER_WITHIN, environment, "The report")
+        _run([*command, "--config", str(_SETTINGS / "allurerc.mjs")], _RENDER_WITHIN, environment, "The report")
         page = without_tracker((made / "index.html").read_text(encoding="utf-8"))
         page = page.replace(_APPLICATION, f"{_APPLICATION}{first_page}", 1)
     counted.touch()
@@ -155,7 +156,7 @@ def _one_line(value: object) -> str:
 
 def install() -> Path:
     """The folder with the installed renderer; installs it when the lock file is new to this machine."""
-    lock = reports_dir() / "package-lock.json"
+    lock = _SETTINGS / "package-lock.json"
     _node()
     digest = hashlib.sha256(lock.read_bytes()).hexdigest()[:16]
     home = cache_dir() / f"report-{digest}"
@@ -173,7 +174,7 @@ def install() -> Path:
 def install_into(home: Path, *flags: str) -> None:
     """Installs the locked packages into a folder; `flags` are for npm. Raises Refusal with its last words."""
     for name in ("package.json", "package-lock.json"):
-        shutil.copyfile(reports_dir() / name, home / name)
+        shutil.copyfile(_SETTINGS / name, home / name)
     npm = [str(_node()), str(_npm()), "ci", "--omit=dev", "--ignore-scripts", "--no-audit", "--no-fund", *flags]
     _run([*npm, "--prefix", str(home)], _INSTALL_WITHIN, dict(os.environ), "Installing the report's renderer", _NPM)
 
@@ -201,6 +202,6 @@ def _run(command: list[str], within: float, environment: dict[str, str], what: s
         lines = [line for line in lines if " - GET " in line][:1] or lines  # npm names the package before its advice
         raise Refusal(
             f"{what} failed: {' '.join(lines[-3:])}",
-            f"{hint}The results are kept; `uv run holdfast report` tries again.",
+            f"{hint}The results are kept; `holdfast report` tries again.",
             ExitCode.BUILD_FAILED,
         )

@@ -12,7 +12,7 @@ from behave.configuration import Configuration
 from holdfast.base import locks
 from holdfast.base.errors import Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.paths import state_dir, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import bring_up, load_generator, optional, systems
 from holdfast.clusters.base import ClusterProvider
@@ -28,7 +28,7 @@ Tags = set[str]
 def chosen_scenarios(arguments: Sequence[str], profiles: Iterable[Profile]) -> list[Tags]:
     """The tags of each scenario that behave will choose with these arguments and that one of the profiles promises."""
     config, promised = spelt_out(Configuration([*arguments])), {word for one in profiles for word in one.promises}
-    places = [os.path.normpath(project_dir() / path.partition(":")[0]) for path in config.paths]
+    places = [os.path.normpath(workspace_dir() / path.partition(":")[0]) for path in config.paths]
     found = [
         feature
         for file, feature in features_of()

@@ -13,7 +13,7 @@ from typing import Any
 from holdfast.base import interrupts, locks
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of, unreadable
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import settings_from
 from holdfast.clusters import bring_up, choice, systems
@@ -124,7 +124,7 @@ def _without_results(words: str, config: Any) -> str:
 
 
 def _junit_file(config: Any) -> Path:
-    return project_dir() / str(config.junit_directory) / junit.FILE
+    return workspace_dir() / str(config.junit_directory) / junit.FILE
 
 
 def _install_renderer() -> None:
@@ -146,7 +146,7 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
     """
     command = [sys.executable, "-m", "behave", *selection.checked(arguments)]
     variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid()), locks.HELD_VARIABLE: "1"}
-    process = subprocess.Popen(command, cwd=project_dir(), env=variables, process_group=0)
+    process = subprocess.Popen(command, cwd=workspace_dir(), env=variables, process_group=0)
     code, interrupted = interrupts.wait_for(process)
     return ExitCode.INTERRUPTED if interrupted else code
 

@@ -19,7 +19,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.interrupts import end_with_caller
 from holdfast.base.limits import Limits
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import workspace_dir
 from holdfast.clusters import choice
 from holdfast.report import junit
 from holdfast.report.console import print_anything
@@ -130,7 +130,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _is_ours(self) -> bool:
         """Features of others have hooks, tags and steps of their own."""
-        return Path(self.base_dir).resolve() == project_dir()
+        return Path(self.base_dir).resolve() == workspace_dir()
 
     def _try_out(self) -> bool:
         """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
@@ -190,8 +190,8 @@ def _is_due(scenario: Any) -> bool:
 
 def refuse_foreign_start(runner: object, home: Path) -> None:
     """Raises Refusal when behave runs the project in the folder `home` without its settings, or with other code."""
-    if home.resolve() != project_dir():
-        sentence = f"This behave belongs to another checkout, {project_dir()}."
+    if home.resolve() != workspace_dir():
+        sentence = f"This behave belongs to another checkout, {workspace_dir()}."
         raise Refusal(
             sentence, f"Remove {home / '.venv'} if it is a copy, and run `.ci/uv sync` there.", ExitCode.USAGE
         )

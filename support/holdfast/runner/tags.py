@@ -23,7 +23,7 @@ from behave.tag_expression import make_tag_expression
 from holdfast.base.catalogue import promises, selections
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import workspace_dir
 from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import Postgres, Profile, Redis, Section
 from holdfast.profiles.own import own_sections
@@ -93,8 +93,11 @@ def _profile_needs() -> dict[str, str]:
 
 
 def own_tags(project: Path) -> list[Tag]:
-    """Those that whoever writes features here has named in pyproject.toml."""
-    settings = tomllib.loads((project / "pyproject.toml").read_text(encoding="utf-8"))["tool"]
+    """The tags declared below [tool.holdfast.tags] in pyproject.toml."""
+    try:
+        settings = tomllib.loads((project / "pyproject.toml").read_text(encoding="utf-8")).get("tool", {})
+    except (OSError, ValueError):  # a workspace needs none, and behave reports one that is no TOML
+        return []
     return [Tag(name, "report", meaning) for name, meaning in settings.get("holdfast", {}).get("tags", {}).items()]
 
 
@@ -116,7 +119,7 @@ REGISTRY: tuple[Tag, ...] = (
         r"quarantine\.until\.\d{4}-\d{2}-\d{2}",
     ),
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
-    *own_tags(project_dir()),
+    *own_tags(workspace_dir()),
 )
 
 

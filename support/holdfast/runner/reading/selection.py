@@ -15,7 +15,7 @@ from behave.tag_expression.parser import TagExpressionError
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import Unreadable, features_of, shared, text_of
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import workspace_dir
 from holdfast.report.labels import name_of
 from holdfast.runner.reading import mistakes
 from holdfast.runner.tags import refuse_unknown_tags, spelt_out
@@ -32,7 +32,7 @@ def checked(arguments: Sequence[str]) -> list[str]:
 def settings_of(arguments: Sequence[str]) -> Any:
     """behave's settings with these arguments, as it will have them in the project's folder. Raises Refusal."""
     try:
-        with contextlib.chdir(project_dir()):
+        with contextlib.chdir(workspace_dir()):
             return spelt_out(Configuration([*arguments]))
     except TagExpressionError as error:
         sentence = f"--tags cannot be read: {str(error).splitlines()[0]}."
@@ -47,7 +47,7 @@ def settings_of(arguments: Sequence[str]) -> Any:
 def refuse_mistakes(arguments: Sequence[str]) -> None:
     """Raises Refusal for what behave would refuse first with these arguments, before a cluster is made for it."""
     config = settings_of(arguments)
-    with contextlib.chdir(project_dir()):
+    with contextlib.chdir(workspace_dir()):
         refuse_unknown_tags(config.tags or [])
         locations(config, lambda _: None)
 
