@@ -1,4 +1,4 @@
-"""The import names of release 0.1, `support.*`, for steps that were written against it. Not part of the wheel."""
+"""The import names of release 15a9604, `support.*`, for steps that were written against it. Not part of the wheel."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from importlib import import_module
 from importlib.abc import MetaPathFinder, SourceLoader
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
+from operator import attrgetter
+from pkgutil import resolve_name
 from types import ModuleType
 from typing import Any
 
@@ -171,6 +173,13 @@ _RENAMED = {
 }
 # "old module:name" -> "module:name", for what has left its module.
 _MOVED: dict[str, str] = {}
+# Old module -> (class by its old name, old member, today's). The class gets the member back when it is imported.
+_MEMBERS = {
+    "components.leaders": [
+        ("components.postgres.cluster:Postgres", "unrest", "unsettled"),
+        ("components.redis.cluster:Redis", "unrest", "unsettled"),
+    ],
+}
 
 
 def _today(old: str) -> str | None:
@@ -193,21 +202,28 @@ class _Aliases(MetaPathFinder, SourceLoader):
         del path, target
         today = _today(fullname) if fullname.startswith(f"{__name__}.") else None
         spec = find_spec(today) if today else None
-        return spec and ModuleSpec(fullname, self, is_package=spec.submodule_search_locations is not None)
+        if spec is None:
+            return None
+        return ModuleSpec(fullname, self, origin=spec.origin, is_package=spec.submodule_search_locations is not None)
 
     def exec_module(self, module: ModuleType) -> None:
-        old = module.__name__
+        # Imported now: `inspect` asks every module for attributes, also in the middle of another import.
+        old, today = module.__name__, import_module(str(_today(module.__name__)))
+        short = old.partition(".")[2]
 
         def attribute(name: str) -> Any:
-            if moved := _MOVED.get(f"{old.partition('.')[2]}:{name}"):
+            if moved := _MOVED.get(f"{short}:{name}"):
                 home, _, name = moved.partition(":")
                 return getattr(import_module(home), name)
             if "__path__" in vars(module) and not name.startswith("__") and _today(f"{old}.{name}"):
                 return import_module(f"{old}.{name}")
-            today = import_module(str(_today(old)))
+            if name == "__all__":
+                return getattr(today, name, [one for one in vars(today) if not one.startswith("_")])
             return getattr(today, name if hasattr(today, name) else _RENAMED.get(name, name))
 
         vars(module)["__getattr__"] = attribute
+        for owner, was, now in _MEMBERS.get(short, ()):
+            setattr(resolve_name(f"{__name__}.{owner}"), was, property(attrgetter(now)))
 
     def get_filename(self, fullname: str) -> str:
         return fullname

@@ -1,0 +1,1 @@
+"""What was written against earlier releases, run against today's library."""

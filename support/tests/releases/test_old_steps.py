@@ -1,0 +1,126 @@
+"""The features, steps, hooks and behave settings of 15a9604 work with today's library."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import json
+import shutil
+from collections.abc import Iterator
+from decimal import Decimal
+from importlib import import_module
+from pathlib import Path
+from pkgutil import resolve_name
+from types import ModuleType
+from typing import Any
+
+from support import _MEMBERS
+from support.tests.releases.frozen import CHECKOUT, python, unpack, with_todays_library
+
+CONTROLS_OF_THE_RELEASE = 202
+# Their stores are fakes with today's method names only; the real ones have a test of their own here.
+FAKE_STORES = ("The other servers of a cache", "The other members of a database")
+
+
+def sources(old: Path) -> dict[str, ast.Module]:
+    return {file.name: ast.parse(file.read_text()) for file in (old / "environment.py", *old.glob("steps/*.py"))}
+
+
+def resolved(node: ast.expr, imported: dict[str, Any]) -> Any:
+    """What `name` or `name.attribute` stands for; None unless the name was imported."""
+    if isinstance(node, ast.Attribute):
+        owner = resolved(node.value, imported)
+        return getattr(owner, node.attr) if isinstance(owner, ModuleType | type) else None
+    return imported.get(node.id) if isinstance(node, ast.Name) else None
+
+
+def broken_uses(tree: ast.Module) -> Iterator[str]:
+    imported: dict[str, Any] = {}
+    for node in ast.walk(tree):
+        try:
+            if isinstance(node, ast.ImportFrom) and str(node.module).startswith("support"):
+                exec(ast.unparse(node), imported)
+            elif isinstance(node, ast.Attribute):
+                resolved(node, imported)
+            elif isinstance(node, ast.Call) and callable(called := resolved(node.func, imported)):
+                unpacked = any(isinstance(one, ast.Starred) for one in node.args)
+                bind = inspect.signature(called).bind_partial if unpacked else inspect.signature(called).bind
+                bind(*node.args, **{one.arg: one for one in node.keywords if one.arg})
+        except (ImportError, AttributeError, TypeError) as error:
+            yield f"{node.lineno}: {ast.unparse(node)}: {error}"
+
+
+def test_every_imported_name_exists_and_takes_the_old_arguments(old: Path) -> None:
+    broken = [f"{name}:{use}" for name, tree in sources(old).items() for use in broken_uses(tree)]
+    assert not broken, "\n".join(["Keep these, or add them to the tables of support/__init__.py:", *broken])
+
+
+def test_a_lost_name_and_a_changed_signature_are_noticed() -> None:
+    tree = ast.parse("from support import expect, gone\nfrom support import errors\nerrors.Gone\nerrors.Refusal()")
+    assert [use.split(":")[0] for use in sorted(broken_uses(tree))] == ["1", "3", "4"]
+
+
+def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path) -> None:
+    """By name only: the type of an object is not known before its step runs."""
+    defined = {*dir(str), *dir(dict), *dir(list), *dir(Decimal), *dir(Path)}
+    defined |= {"_runner", "abort", "effective_tags", "has_failed", "skip", "suites", "table", "headings", "cells"}
+    for pattern in ("holdfast/**/*.py", "holdfast_examples/*/binding/**/*.py"):
+        for file in (CHECKOUT / "support").glob(pattern):
+            for node in ast.walk(ast.parse(file.read_text())):
+                if isinstance(node, ast.FunctionDef):
+                    defined.add(node.name)
+                elif isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Store):
+                    defined.add(node.id if isinstance(node, ast.Name) else node.attr)
+    defined |= {was for members in _MEMBERS.values() for _, was, _ in members}
+    lost = []
+    for name, tree in sources(old).items():
+        imports = (node for node in tree.body if isinstance(node, ast.ImportFrom))
+        modules = {one.asname or one.name for node in imports for one in node.names}
+        used = (node for node in ast.walk(tree) if isinstance(node, ast.Attribute) and node.attr not in defined)
+        lost += [f"{name}:{one.lineno}: {ast.unparse(one)}" for one in used if ast.unparse(one.value) not in modules]
+    assert not lost, "\n".join(lost)
+
+
+def test_stores_answer_to_the_old_name_of_a_method() -> None:
+    import_module("support.components.leaders")
+    for name in ("postgres.cluster:Postgres", "redis.cluster:Redis"):
+        store = object.__new__(resolve_name(f"support.components.{name}"))
+        assert store.unrest == store.unsettled
+
+
+def test_old_features_pass_a_dry_run_with_the_old_steps_hooks_and_settings(old: Path) -> None:
+    ran = python(old, "-m", "support.cli", "test", "--dry-run")
+    assert (ran.returncode, "All sentences exist." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
+
+
+def test_old_features_pass_a_dry_run_with_todays_steps(tmp_path: Path) -> None:
+    home = with_todays_library(unpack("15a9604", tmp_path))
+    shutil.rmtree(home / "steps")
+    shutil.copytree(CHECKOUT / "steps", home / "steps")
+    for name in ("environment.py", "pyproject.toml"):
+        shutil.copy(CHECKOUT / name, home)
+    ran = python(home, "-m", "behave", "--dry-run")
+    assert (ran.returncode, "All sentences exist." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
+
+
+def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(old: Path, tmp_path: Path) -> None:
+    """The release's own controls and steps really run, in today's fake world."""
+    shutil.copytree(old / "support/tests/controls/features", tmp_path / "features")
+    shutil.copytree(old / "steps", tmp_path / "steps")
+    shutil.copy(CHECKOUT / "support/tests/controls/environment.py", tmp_path)
+    (tmp_path / "steps/fake.py").write_text(
+        "from behave import given\n"
+        """@given('a shop whose "{name}" is "{state}"')\n"""
+        "def fake(context, name, state): context.world.set_up(name, broken=state == 'broken')\n"
+    )
+    formatter = "support.evidence.formatter:HoldfastFormatter"
+    ran = python(tmp_path, "-m", "behave", "-f", formatter, "-o", "unused", HOLDFAST_RUN_DIR=str(tmp_path))
+    results = [json.loads(file.read_text()) for file in tmp_path.glob("results/*-result.json")]
+    assert len(results) >= 2 * CONTROLS_OF_THE_RELEASE, ran.stdout[-3000:] + ran.stderr
+    wanted = {"well": "passed", "broken": "failed"}
+    wrong = [
+        f"{one['name']}: {one['status']}: {one.get('statusDetails', {}).get('message')}"
+        for one in results
+        if one["status"] != wanted[one["parameters"][0]["value"]] and not one["name"].startswith(FAKE_STORES)
+    ]
+    assert not wrong, "\n".join(wrong)
