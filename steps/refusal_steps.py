@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any
 
 from holdfast.base.expect import expect
 from holdfast.runner.grammar import then, when
@@ -17,6 +18,12 @@ from holdfast.scenario.world import BehaveContext, World
 def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], Attempt], what: str) -> None:
     """With a wrong name or password by signing in; with a false sign-in by looking and changing something."""
     context.world.things.put(pretends(context.world, what))
+
+
+@when("{somebody_tries:Trial} for each of these mistakes:")
+def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], Attempt]) -> None:
+    """Each mistake is made in something that would be good without it."""
+    context.world.things.put(somebody_tries(context.world, context.table))
 
 
 @then("it is refused because {reason:Reason}")

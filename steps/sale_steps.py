@@ -2,22 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from decimal import Decimal
-from typing import Any
 
 from holdfast.base.expect import expect
-from holdfast.runner.grammar import then, when
+from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.refusals import Attempt
-from holdfast.scenario.world import BehaveContext, World
+from holdfast.scenario.world import BehaveContext
 from holdfast_examples.common.binding import sales
-
-
-@when("{somebody_tries:Trial} for each of these mistakes:")
-def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], Attempt]) -> None:
-    """Each mistake is made in something that would be good without it."""
-    context.world.things.put(somebody_tries(context.world, context.table))
 
 
 @then("the sale costs {total:Money}")

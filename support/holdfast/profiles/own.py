@@ -1,16 +1,24 @@
-"""What stands under `own` in a profile: each system with promises of its own says it in its `settings.py`."""
+"""The schema of the profile key `own`, by system."""
 
 from __future__ import annotations
 
-import importlib
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
-from holdfast.base.paths import examples_dir
 from holdfast.profiles.model import Section
+from holdfast.profiles.systems import SYSTEMS
+
+
+class _Sections(Mapping[str, type[Section]]):
+    def __getitem__(self, name: str) -> type[Section]:
+        return SYSTEMS[name].own
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(SYSTEMS)
+
+    def __len__(self) -> int:
+        return len(SYSTEMS)
 
 
 def own_sections() -> Mapping[str, type[Section]]:
-    """Folder below features/ -> the section `own` of a profile that promises it."""
-    names = [file.parts[-3] for file in sorted(examples_dir().glob("*/binding/settings.py"))]
-    modules = {name: f"holdfast_examples.{name}.binding.settings" for name in names}
-    return {name.replace("_", "-"): importlib.import_module(module).Own for name, module in modules.items()}
+    """System -> its section `own`. Only reading a value imports a system."""
+    return _Sections()

@@ -1,9 +1,9 @@
-"""behave's three words with their types: what a step is decorated with keeps its own signature."""
+"""behave's step decorators, typed, with what a step declares about itself."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Protocol, TypeVar, cast
+from collections.abc import Callable, Sequence
+from typing import Any, Protocol, TypeVar
 
 import behave
 
@@ -17,22 +17,23 @@ class Decorator(Protocol):
         """The function itself."""
 
 
-def given(sentence: str, *, disruptive: bool = False) -> Decorator:
-    """A state, in the present tense. `disruptive`: as for `when`."""
-    return _declared(behave.given(sentence), disruptive=disruptive)
+def given(sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = ()) -> Decorator:
+    """A state, in the present tense. The options are those of `when`."""
+    return _declared(behave.given, sentence, formerly, disruptive=disruptive)
 
 
-def when(sentence: str, *, disruptive: bool = False) -> Decorator:
-    """One actor does one thing; it records the outcome and judges nothing.
+def when(sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = ()) -> Decorator:
+    """One actor does one thing; the step records the outcome and asserts nothing.
 
     `disruptive`: it injects a fault, changes or overloads the system, so its scenario needs @disruptive.
+    `formerly`: earlier wordings, which still match and are not listed.
     """
-    return _declared(behave.when(sentence), disruptive=disruptive)
+    return _declared(behave.when, sentence, formerly, disruptive=disruptive)
 
 
-def then(sentence: str) -> Decorator:
-    """Something that can be seen from outside, and that can be wrong."""
-    return cast(Decorator, behave.then(sentence))
+def then(sentence: str, *, formerly: str | Sequence[str] = ()) -> Decorator:
+    """An assertion on what can be observed from outside."""
+    return _declared(behave.then, sentence, formerly, disruptive=False)
 
 
 def is_disruptive(step: Callable[..., object]) -> bool:
@@ -40,10 +41,22 @@ def is_disruptive(step: Callable[..., object]) -> bool:
     return getattr(step, "disruptive", False)
 
 
-def _declared(register: Decorator, *, disruptive: bool) -> Decorator:
+def successor(definition: Any) -> str:
+    """Today's pattern for a step definition of behave that is a former wording; empty for a current one."""
+    return str(getattr(definition.func, "formerly", {}).get(definition.pattern, ""))
+
+
+def _declared(
+    keyword: Callable[[str], Decorator], sentence: str, formerly: str | Sequence[str], *, disruptive: bool
+) -> Decorator:
+    former = [formerly] if isinstance(formerly, str) else formerly
+
     def declare(step: Step) -> Step:
         if disruptive:
             vars(step)["disruptive"] = True
-        return register(step)
+        vars(step).setdefault("formerly", {}).update(dict.fromkeys(former, sentence))
+        for pattern in (sentence, *former):
+            keyword(pattern)(step)
+        return step
 
     return declare

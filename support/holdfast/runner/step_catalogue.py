@@ -5,11 +5,13 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import filterfalse
 from typing import Any
 
 from behave.formatter.steps import StepsUsageFormatter
 from behave.matchers import ParseMatcher
 
+from holdfast.runner.grammar import successor
 from holdfast.runner.vocabulary import all_victims, closed_lists
 
 _ORDER = ("given", "when", "then")
@@ -32,7 +34,9 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
         types: set[str] = set()
         fitting = _fitting(about)
         for kind in _ORDER:
-            for definition in sorted(self.step_registry.steps[kind], key=lambda one: one.pattern):
+            for definition in sorted(
+                filterfalse(successor, self.step_registry.steps[kind]), key=lambda one: one.pattern
+            ):
                 used = self.step_usage_database.get(definition, [])
                 there = [step for step in used if f"features/{about}/" in step.location.filename]
                 entry, own = _entry(kind, definition, there or used), re.findall(r":(\w+)\}", definition.pattern)

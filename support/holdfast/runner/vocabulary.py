@@ -1,23 +1,33 @@
-"""The types of the parameters in the steps: narrow, typed, in the words of the features."""
+"""The parameter types of the steps, and the loading of the step files of the systems in play."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
 from decimal import Decimal
-from typing import TypeVar
+from pathlib import Path
 
 import behave
 import parse
+from behave.matchers import ParseMatcher
+from behave.runner_util import exec_file
+from behave.step_registry import registry
 
+from holdfast.base.errors import Refusal
+from holdfast.base.paths import examples_dir, project_dir
 from holdfast.calls import call_counts, proxy_faults
 from holdfast.checks import inspections, network_policies, nodes, served
 from holdfast.checks.completeness import WEBSITE, WHOLE_SYSTEM
 from holdfast.checks.victims import Victim, general
 from holdfast.clients import jwt
 from holdfast.configuration import secrecy, uses
-from holdfast.profiles import shipped_and_chosen
+from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
+from holdfast.profiles.subject import CALLED
+from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.quota import quota
+from holdfast.report.labels import system_of
 from holdfast.scenario import incident, refusals
 from holdfast.stores import single_roles
 from holdfast.stores import writers as stores
@@ -25,19 +35,6 @@ from holdfast.stores.postgres import failover, ledger
 from holdfast.stores.redis import durability, writer
 from holdfast.web import visitors
 from holdfast.workloads import rollout
-from holdfast_examples.bud_stack.binding import victims as bud_stack_victims
-from holdfast_examples.bud_stack.binding import words as bud_stack
-from holdfast_examples.common.binding.sales import Sale
-from holdfast_examples.hello_dd.binding import victims as hello_dd_victims
-from holdfast_examples.hello_dd.binding import words as hello_dd
-from holdfast_examples.jewelry_shop.binding import victims
-from holdfast_examples.jewelry_shop.binding import words as jewelry_shop
-from holdfast_examples.jewelry_shop.binding.sales import prices
-from holdfast_examples.persys_cloud.binding import victims as persys_cloud_victims
-from holdfast_examples.persys_cloud.binding import words as persys_cloud
-from holdfast_examples.svetu.binding import words as svetu
-
-Meaning = TypeVar("Meaning")
 
 
 class Duration(float):
@@ -70,94 +67,74 @@ def _count(text: str) -> int:
     return int(text)
 
 
-@parse.with_pattern(r"\d+ pieces?")  # type: ignore[untyped-decorator]
-def _pieces(text: str) -> int:
-    """Such as 2 pieces."""
-    return int(text.split()[0])
-
-
-@parse.with_pattern(r"\d+\.\d\d")  # type: ignore[untyped-decorator]
-def _money(text: str) -> Decimal:
-    """With its cents, such as 45.00."""
-    return Decimal(text)
-
-
 @parse.with_pattern(r"(?:100|\d{1,2}(?:\.\d+)?) %")  # type: ignore[untyped-decorator]
 def _percent(text: str) -> Decimal:
     """Such as 95 % or 8.25 %."""
     return Decimal(text.removesuffix(" %"))
 
 
-@parse.with_pattern(r"[A-Z][A-Za-z ]{1,40}")  # type: ignore[untyped-decorator]
-def _company(text: str) -> str:
-    """A name of your choice, such as Goldregen."""
-    return text
+@dataclass(frozen=True, slots=True)
+class Scope:
+    """The profiles and systems whose words are meant."""
+
+    profiles: Sequence[Profile]
+    systems: Sequence[System]
+    stores: Iterable[str] = ()  # names of stores beyond those of the profiles
 
 
-@parse.with_pattern(prices.GOODS)  # type: ignore[untyped-decorator]
-def _goods(text: str) -> tuple[prices.Line, ...]:
-    """Such as 2 x 120.00 less 5.55, 1 x 75.10."""
-    return prices.read_goods(text)
+@dataclass(slots=True)
+class _State:
+    """Global, as behave's registries of types and steps are."""
+
+    scope: Scope | None = None  # what is registered
+    preferred: list[str] = field(default_factory=list)  # the systems of the running scenario
 
 
-@parse.with_pattern(prices.REDUCTION)  # type: ignore[untyped-decorator]
-def _reduction(text: str) -> prices.Reduction:
-    """Such as no, 12.5 % or 8.53."""
-    return prices.read_reduction(text)
-
-
-def _one_of(words: Mapping[str, Meaning]) -> object:
-    """A type that knows a closed list of words and gives what each stands for in the profile or the domain."""
-
-    @parse.with_pattern("|".join(map(re.escape, sorted(words, key=len, reverse=True))))  # type: ignore[untyped-decorator]
-    def convert(text: str) -> Meaning:
-        return words[text]
-
-    return convert
-
-
-# Names under which customers may visit the shop; the entrance has one of its own.
+_STATE = _State()
+# Host names under which customers visit; empty: the one of the Ingress.
 NAMES = {"its public name": "", "an unknown name": "nobody.invalid"}
-_WORDS = {
-    "bud-stack": bud_stack.WORDS,
-    "hello-dd": hello_dd.WORDS,
-    "jewelry-shop": jewelry_shop.WORDS,
-    "persys-cloud": persys_cloud.WORDS,
-    "svetu": svetu.WORDS,
-}
-_VICTIMS = {
-    "bud-stack": bud_stack_victims.OWN,
-    "hello-dd": hello_dd_victims.OWN,
-    "persys-cloud": persys_cloud_victims.OWN,
-    "jewelry-shop": victims.OWN,
-}
 
 
-def _meant(system: str) -> list[str]:
-    """That system, where it is one with words of its own; else all of them."""
-    return [system] if system in _WORDS else list(_WORDS)
+def readable(names: Iterable[str]) -> list[Profile]:
+    """Those of these profiles that load; the run refuses the others with their mistakes when it needs them."""
+    found = []
+    for name in dict.fromkeys(names):
+        with suppress(Refusal):
+            found.append(load_profile(name))
+    return found
 
 
-def _of_all(system: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
-    """What the features of any system may say, in the form that the words of each system have."""
-    hit, named = all_victims(system), parts(system)
+def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
+    """What these folders of features and these profiles name, with the shipped profile of each such system."""
+    profiles = readable(chosen)
+    systems = systems_in([*(folder for profile in profiles for folder in profile.promises), *folders])
+    shipped = readable(one.name for one in systems if one.name in known_profiles())
+    return Scope([*shipped, *profiles], systems, CALLED.values())
+
+
+def _named(system: str = "") -> Scope:
+    """That of one system; for any other name, everything that is installed or chosen."""
+    return scope_of([system]) if system in SYSTEMS else scope_of(SYSTEMS, profile_names())
+
+
+def _of_all(scope: Scope) -> Words:
+    """The words that belong to no system."""
+    named = _parts(scope)
     return {
         "Part": named,
         "Complete": [*named, WHOLE_SYSTEM, WEBSITE],
         "Doing": list(visitors.DOING),
-        "Site": ["shop", WEBSITE],
+        "Site": [WEBSITE],
         "Group": [served.SERVED],
         "Back": incident.BACK,
-        # How many of those who want the same are served at the same time; 0: all of them.
+        # Concurrency; 0: unlimited.
         "Timing": {"at the same moment": 0, "one after the other": 1},
-        "Subject": leaders(system),
+        "Subject": leaders(scope),
         "Subjects": inspections.SUBJECTS,
         "Callers": network_policies.CALLERS,
         "Targets": network_policies.TARGETS,
         "Load": nodes.LOADS,
-        "Victim": {one.name: one for one in hit},
-        "Loss": [loss for one in hit for loss in one.losses],
-        "Trouble": [trouble for one in hit for trouble in one.troubles],
+        **_of_victims(_general_victims(scope)),
         "Role": list(single_roles.ROLES),
         "Moment": list(failover.MOMENTS),
         "Times": call_counts.TIMES,
@@ -169,7 +146,10 @@ def _of_all(system: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
         },
         "Reason": list(refusals.OF_THE_PLATFORM),
         "Credentials": list(jwt.FORGERIES),
-        "Thing": {"sale": Sale},
+        # General steps that only systems have words for.
+        "Thing": (),
+        "Pretence": (),
+        "Trial": (),
         "Name": NAMES,
         "Release": rollout.releases(named),
         "Used": uses.USES,
@@ -178,44 +158,139 @@ def _of_all(system: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
     }
 
 
-def closed_lists(system: str = "") -> dict[str, dict[str, object]]:
-    """For each kind of gap in a sentence the words of a system, or of all; one without a meaning stands for itself."""
+def _of_victims(victims: Sequence[Victim]) -> Words:
+    return {
+        "Victim": {one.name: one for one in victims},
+        "Loss": [loss for one in victims for loss in one.losses],
+        "Trouble": [trouble for one in victims for trouble in one.troubles],
+    }
+
+
+def _merged(*sources: Words) -> dict[str, dict[str, object]]:
     found: dict[str, dict[str, object]] = {}
-    for lists in (_of_all(system), *(_WORDS[name] for name in _meant(system))):
-        for kind, words in lists.items():
-            told = words if isinstance(words, Mapping) else {word: word for word in words}
-            found.setdefault(kind, {}).update(told)
+    for kind, words in (item for source in sources for item in source.items()):
+        found.setdefault(kind, {}).update(words if isinstance(words, Mapping) else {word: word for word in words})
     return found
 
 
+def words_by_owner(scope: Scope) -> dict[str, dict[str, dict[str, object]]]:
+    """System ("" for none) -> parameter type -> word -> meaning, former words included."""
+    found = {"": _merged(_of_all(scope))}
+    for system in scope.systems:
+        own = found[system.name] = _merged(resolved(system.words), _of_victims(resolved(system.victims)))
+        today = _merged(found[""], own)
+        for kind, former in resolved(system.former_words).items():
+            own.setdefault(kind, {}).update({old: today[kind][new] for old, new in former.items()})
+    return found
+
+
+def closed_lists(system: str = "") -> dict[str, dict[str, object]]:
+    """Parameter type -> word -> meaning, of one system or of all, without former words."""
+    scope = _named(system)
+    return _merged(_of_all(scope), *(resolved(one.words) for one in scope.systems), _of_victims(_victims(scope)))
+
+
 def parts(system: str = "") -> dict[str, str]:
-    """What has instances, by the name that a profile gives it."""
-    return {entry: entry for profile in shipped_and_chosen(system) for entry in profile.entries}
+    """The names that profiles give to workloads and stores."""
+    return _parts(_named(system))
 
 
-def leaders(system: str) -> dict[str, inspections.LookUp]:
-    """The leader of each store that has one."""
-    stores = {name for profile in shipped_and_chosen(system) for name in (*profile.postgres, *profile.redis)}
+def _parts(scope: Scope) -> dict[str, str]:
+    return {name: name for name in (*scope.stores, *(entry for one in scope.profiles for entry in one.entries))}
+
+
+def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
+    """The primary of each store."""
+    stores = {*scope.stores, *(name for profile in scope.profiles for name in (*profile.postgres, *profile.redis))}
     return {f"the leader of the {name}": inspections.leader_of(name) for name in stores}
 
 
 def all_victims(system: str = "") -> list[Victim]:
-    """Everything that a feature can let something happen to: what any system has, and what each has of its own."""
-    called = {name for one in shipped_and_chosen(system) if one.fault_proxy for name in one.fault_proxy.routes}
-    own = [victim for name in _meant(system) for victim in _VICTIMS.get(name, ())]
-    return [*general(parts(system)), *proxy_faults.victims(sorted(called)), *own]
+    """Every target of a fault: the general ones, and those of one system or of all."""
+    return _victims(_named(system))
 
 
-def register() -> None:
-    """Makes the types known to behave; must run before the steps are loaded."""
-    behave.register_type(
-        Duration=_duration,
-        Count=_count,
-        Pieces=_pieces,
-        Money=_money,
-        Percent=_percent,
-        Company=_company,
-        Goods=_goods,
-        Reduction=_reduction,
-        **{kind: _one_of(words) for kind, words in closed_lists().items()},
-    )
+def _victims(scope: Scope) -> list[Victim]:
+    return [*_general_victims(scope), *(victim for one in scope.systems for victim in resolved(one.victims))]
+
+
+def _general_victims(scope: Scope) -> list[Victim]:
+    called = {name for one in scope.profiles if one.fault_proxy for name in one.fault_proxy.routes}
+    return [*general(_parts(scope)), *proxy_faults.victims(sorted(called))]
+
+
+def prefer(systems: Iterable[System]) -> None:
+    """From now on a word that several systems define has the meaning that these give it."""
+    _STATE.preferred = [one.name for one in systems]
+
+
+def _one_of(words: Mapping[str, object], own: Mapping[str, Mapping[str, object]] | None = None) -> object:
+    """A type for a closed list of words: the general ones, and those of each system."""
+    owners = {"": words, **(own or {})}
+    known = sorted({word for one in owners.values() for word in one}, key=lambda word: (-len(word), word))
+
+    @parse.with_pattern("|".join(map(re.escape, known)) or "(?!)")  # type: ignore[untyped-decorator]
+    def convert(text: str) -> object:
+        return next(owners[name][text] for name in (*_STATE.preferred, *owners) if text in owners.get(name, ()))
+
+    return convert
+
+
+def register(scope: Scope | None = None) -> None:
+    """Registers the parameter types with behave, by default of all systems; must run before steps are loaded."""
+    _STATE.scope = scope = scope or _named()
+    owners = words_by_owner(scope)
+    for kind in {kind for lists in owners.values() for kind in lists}:
+        own = {name: lists.get(kind, {}) for name, lists in owners.items()}
+        behave.register_type(**{kind: _one_of(own.pop(""), own)})
+    for system in scope.systems:
+        behave.register_type(**resolved(system.types))
+    behave.register_type(Duration=_duration, Count=_count, Percent=_percent)
+
+
+def registered() -> Scope:
+    """The scope of the parameter types that behave knows now."""
+    return _STATE.scope or Scope((), ())
+
+
+def step_files(system: System | None = None) -> list[Path]:
+    """The step files of a system; without one the general ones, which import no example."""
+    folder = project_dir() / "steps"
+    if system is None:
+        files = sorted(folder.glob("*_steps.py"))
+        return [file for file in files if f"from {examples_dir().name}" not in file.read_text(encoding="utf-8")]
+    found = ([Path(one)] if Path(one).is_absolute() else sorted(folder.glob(str(one))) for one in system.steps)
+    return [file for files in found for file in files]
+
+
+def load(features: Iterable[str | Path] | None = None) -> None:
+    """Registers the types and loads the general steps and those of the systems in play.
+
+    In play is what the chosen profiles promise and what these feature files lie in; all systems for None, and for a
+    feature whose subject nothing names. Does nothing after `register()`: that caller brings its own copy of the steps.
+    """
+    if _STATE.scope is None:
+        folders = {system_of(str(file)) for file in features or ()}
+        unknown = features is None or (not profile_names() and folders - {*SYSTEMS, *GENERAL})
+        _load(_named() if unknown else scope_of(sorted(folders), profile_names()))
+
+
+def _load(scope: Scope) -> None:
+    register(scope)
+    for file in dict.fromkeys(file for system in (None, *scope.systems) for file in step_files(system)):
+        if own := [one for one in scope.systems if file in step_files(one)]:
+            behave.register_type(**resolved(own[0].types))  # a step keeps the types it was defined with
+        exec_file(str(file), {})
+
+
+@contextmanager
+def everything() -> Iterator[None]:
+    """Meanwhile behave knows the steps and words of all systems: to explain a sentence that is not in play."""
+    before, steps, types = _STATE.scope, registry.steps, dict(ParseMatcher.TYPE_REGISTRY)
+    registry.clear()
+    try:
+        _load(_named())
+        yield
+    finally:
+        _STATE.scope, registry.steps = before, steps
+        ParseMatcher.TYPE_REGISTRY.update(types)

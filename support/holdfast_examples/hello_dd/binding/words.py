@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from holdfast_examples.common.binding.sales import Sale
 from holdfast_examples.hello_dd.binding import customers, health, orders, pages, reasons, reports
 
 # Words that stand for themselves are listed without a meaning.
@@ -11,6 +12,8 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Subject": {"the health check of the store": health.look_up},
     "Doing": list(customers.DOING),
     "Reason": list(reasons.REASONS),
+    "Thing": {"sale": Sale},
+    "Site": ["shop"],
     "Stock": {"pieces": orders.pieces_left},
     "Trial": {"a customer tries one sale": orders.enter_mistakes},
     "Opened": pages.OPENED,

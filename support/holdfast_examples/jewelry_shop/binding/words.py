@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from functools import partial
 
+from holdfast_examples.common.binding.sales import Sale
 from holdfast_examples.jewelry_shop.binding import customers, health_pages, reasons, session_data
 from holdfast_examples.jewelry_shop.binding.sales import goods, opening, refused_sales, selling
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication, people
@@ -16,13 +17,14 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "the status pages": health_pages.look_up,
         "the access rules of the database": isolation.look_up_access_rules,
     },
+    "Site": ["shop"],
     "News": health_pages.NEWS,
     # Roles of people, and the shop's own words for them.
     "Person": {"owner": "owner", "salesperson": "employee", "platform administrator": people.ADMINISTRATOR},
     "Doing": list(customers.DOING),
     "Keepsake": session_data.OWN,
     # What the shop has confirmed to somebody, and what a step has recorded of it.
-    "Thing": {"shop": opening.Opening, "person": people.SignIn, "ring": goods.Adding},
+    "Thing": {"sale": Sale, "shop": opening.Opening, "person": people.SignIn, "ring": goods.Adding},
     "Stock": {"rings": selling.rings_left},
     "Trial": {"the salesperson tries one sale": refused_sales.enter_mistakes},
     # What somebody may try with the goods of others.

@@ -1,0 +1,15 @@
+"""What holdfast needs to know of bud-stack."""
+
+from __future__ import annotations
+
+from holdfast.profiles.systems import System
+from holdfast_examples.bud_stack.binding.settings import Own
+
+SYSTEM = System(
+    "bud-stack",
+    own=Own,
+    installation=f"{__package__}.platform:BudStack",
+    words=f"{__package__}.words:WORDS",
+    victims=f"{__package__}.victims:OWN",
+    steps=["bud_stack_*steps.py"],
+)

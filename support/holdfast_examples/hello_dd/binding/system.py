@@ -1,0 +1,16 @@
+"""What holdfast needs to know of hello-dd."""
+
+from __future__ import annotations
+
+from holdfast.profiles.systems import System
+from holdfast_examples.hello_dd.binding.settings import Own
+
+SYSTEM = System(
+    "hello-dd",
+    own=Own,
+    installation=f"{__package__}.store:HelloDD",
+    words=f"{__package__}.words:WORDS",
+    victims=f"{__package__}.victims:OWN",
+    types="holdfast_examples.common.binding.parameters:TYPES",
+    steps=["hello_dd_*steps.py", "sale_steps.py"],
+)

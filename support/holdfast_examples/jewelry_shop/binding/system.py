@@ -1,0 +1,16 @@
+"""What holdfast needs to know of jewelry-shop."""
+
+from __future__ import annotations
+
+from holdfast.profiles.systems import System
+from holdfast_examples.jewelry_shop.binding.settings import Own
+
+SYSTEM = System(
+    "jewelry-shop",
+    own=Own,
+    installation=f"{__package__}.shop:JewelryShop",
+    words=f"{__package__}.words:WORDS",
+    victims=f"{__package__}.victims:OWN",
+    types=f"{__package__}.parameters:TYPES",
+    steps=["jewelry_shop_*steps.py", "sale_steps.py"],
+)

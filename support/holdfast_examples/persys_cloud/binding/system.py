@@ -1,0 +1,15 @@
+"""What holdfast needs to know of persys-cloud."""
+
+from __future__ import annotations
+
+from holdfast.profiles.systems import System
+from holdfast_examples.persys_cloud.binding.settings import Own
+
+SYSTEM = System(
+    "persys-cloud",
+    own=Own,
+    installation=f"{__package__}.cloud:PersysCloud",
+    words=f"{__package__}.words:WORDS",
+    victims=f"{__package__}.victims:OWN",
+    steps=["persys_cloud_*steps.py"],
+)

@@ -1,0 +1,14 @@
+"""What holdfast needs to know of svetu."""
+
+from __future__ import annotations
+
+from holdfast.profiles.systems import System
+from holdfast_examples.svetu.binding.settings import Own
+
+SYSTEM = System(
+    "svetu",
+    own=Own,
+    installation=f"{__package__}.market:Svetu",
+    words=f"{__package__}.words:WORDS",
+    steps=["svetu_*steps.py"],
+)
