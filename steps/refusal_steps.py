@@ -15,6 +15,7 @@ from holdfast.scenario.world import BehaveContext, World
 
 
 @when("somebody {pretends:Pretence} with {what:Credentials}")
+@when("a stranger {pretends:Pretence} with {what:Credentials}")
 def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], Attempt], what: str) -> None:
     """With a wrong name or password by signing in; with a false sign-in by looking and changing something."""
     context.world.things.put(pretends(context.world, what))
@@ -27,6 +28,8 @@ def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, 
 
 
 @then("it is refused because {reason:Reason}")
+@then("the last request is refused because {reason:Reason}")
+@then("each of these requests is refused because {reason:Reason}")
 def it_is_refused(context: BehaveContext, reason: str) -> None:
     """Whatever was tried was refused, and for this reason."""
     tried, wanted = context.world.things.latest(refusals.Forbidden), context.world.installation.reason(reason)

@@ -16,7 +16,7 @@ from behave.runner_util import exec_file
 from behave.step_registry import registry
 
 from holdfast.base.errors import Refusal
-from holdfast.base.paths import examples_dir, project_dir
+from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.calls import call_counts, proxy_faults
 from holdfast.checks import inspections, network_policies, nodes, served
 from holdfast.checks.completeness import WEBSITE, WHOLE_SYSTEM
@@ -255,7 +255,7 @@ def registered() -> Scope:
 
 def step_files(system: System | None = None) -> list[Path]:
     """The step files of a system; without one the general ones, which import no example."""
-    folder = project_dir() / "steps"
+    folder = shipped_dir() / "steps"
     if system is None:
         files = sorted(folder.glob("*_steps.py"))
         return [file for file in files if f"from {examples_dir().name}" not in file.read_text(encoding="utf-8")]
