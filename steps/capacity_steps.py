@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from holdfast.autoscaler import load_peak, sizes
 from holdfast.base.expect import expect
+from holdfast.checks import load_ramp
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.web import load_ramp
 
 
 @given("the application runs with as few instances as agreed", disruptive=True)

@@ -58,7 +58,7 @@ _MODULES = {
     "components.traffic": "holdfast.scenario.traffic",
     "components.web": "holdfast.web",
     "components.web.any_system": "holdfast.web.generic_system",
-    "components.web.crowd": "holdfast.web.load_ramp",
+    "components.web.crowd": "holdfast.checks.load_ramp",
     "components.web.entrances": "holdfast.web.ingress_nodes",
     "components.web.request_numbers": "holdfast.web.request_ids",
     "components.web.shut_out": "holdfast.web.observer_blocked",

@@ -1,11 +1,10 @@
-"""The autoscaler of the application: what it sees, what it holds, and what use and target give."""
+"""Reads the application's HPA and its metrics, and computes the replicas that usage and targets require."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime
 from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -17,42 +16,29 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
 
 CPU, MEMORY = "cpu", "memory"
-NAMES = {CPU: "processor", MEMORY: "memory"}
+NAMES = {CPU: "CPU", MEMORY: "memory"}
 NO_METRICS = "autoscaler has no metrics: metrics API not available"
-SLACK = 0.9  # the autoscaler leaves differences of a tenth alone
+SLACK = 0.9  # the HPA's default tolerance is 10 %
 _CONDITIONS = ("AbleToScale", "ScalingActive")
-_FACTORS = {
-    "n": 1e-9,
-    "u": 1e-6,
-    "m": 1e-3,
-    "": 1.0,
-    "k": 1e3,
-    "M": 1e6,
-    "G": 1e9,
-    "Ki": 2.0**10,
-    "Mi": 2.0**20,
-    "Gi": 2.0**30,
-}
 
 
 def quantity(text: str) -> float:
     """The number behind a quantity such as "150m" or "280Mi"."""
-    digits = text.rstrip("numkMGKi")
-    return float(digits) * _FACTORS[text[len(digits) :]]
+    return float(usage.quantity(text))
 
 
 @dataclass(frozen=True, slots=True)
 class PodMetrics:
-    """What the metrics API tells of the application's instances; `error` when it does not answer."""
+    """Usage of the application's pods from the metrics API; `error` when that fails."""
 
-    use: Mapping[str, float] = field(default_factory=dict)  # cores and bytes of all instances together
-    ages: Mapping[str, float] = field(default_factory=dict)  # seconds, by instance
+    use: Mapping[str, float] = field(default_factory=dict)  # cores and bytes of all pods together
+    ages: Mapping[str, float] = field(default_factory=dict)  # seconds, by pod
     error: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class AutoscalerView:
-    """The autoscaler at one moment."""
+    """The HPA at one moment."""
 
     exists: bool
     steers: str = ""  # kind and name
@@ -60,9 +46,9 @@ class AutoscalerView:
     maximum: int = 0
     targets: Mapping[str, str] = field(default_factory=dict)  # by resource, as set: "300 %", "280Mi"
     further: Sequence[str] = ()  # targets beside one of each resource
-    barred: Sequence[str] = ()  # directions in which it may not scale at all
-    sees: Mapping[str, str] = field(default_factory=dict)  # by resource, its own present value
-    conditions: Mapping[str, str] = field(default_factory=dict)  # those that are not well, and why
+    barred: Sequence[str] = ()  # directions with selectPolicy: Disabled
+    sees: Mapping[str, str] = field(default_factory=dict)  # currentMetrics, by resource
+    conditions: Mapping[str, str] = field(default_factory=dict)  # those that are not True, with the reason
     desired: int = 0
     figures: PodMetrics = field(default_factory=PodMetrics)
     instances: Sequence[str] = ()  # ready ones
@@ -74,7 +60,7 @@ class AutoscalerView:
 
 @dataclass(frozen=True, slots=True)
 class GrowthRules(Agreement):
-    """What the autoscaler is set to, beside what was agreed."""
+    """The HPA's spec, compared with the profile."""
 
     broken: ClassVar[str] = "The application does not grow by the agreed rules"
     view: AutoscalerView
@@ -82,42 +68,35 @@ class GrowthRules(Agreement):
 
     def __str__(self) -> str:
         targets = ", ".join(f"{NAMES.get(name, name)} {target}" for name, target in self.view.targets.items())
-        return f"{self.view.minimum} to {self.view.maximum} instances, steered by {targets or 'nothing'}"
+        return f"{self.view.minimum} to {self.view.maximum} replicas, scaled by {targets or 'nothing'}"
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
         part = self.profile.entry(growing(self.profile))
         return holds_what_was_agreed(self.profile.autoscaler, f"{part.kind} {part.name}").complaints(self.view)
 
 
 def growing(profile: Profile) -> str:
-    """The name of the workload that grows. ValueError when the profile names no autoscaler."""
+    """The name of the autoscaled workload. ValueError when the profile names no HPA."""
     agreed = profile.autoscaler
     return next(name for name, entry in profile.entries.items() if entry.autoscaler is agreed)
 
 
 def read_figures(system: Installation) -> PodMetrics:
-    """Use of the application's instances, each with the age of its figure."""
+    """Usage of the application's pods, with the age of each sample."""
+    selector = system.profile.entry(growing(system.profile)).selector
     try:
-        found = system.cluster.list(
-            "podmetrics", system.namespace, system.profile.entry(growing(system.profile)).selector
-        )
+        found = system.cluster.list("podmetrics", system.namespace, selector)
     except ApiError as error:
         return PodMetrics(error=str(error))
     now = system.cluster.now()
-    use = {CPU: 0.0, MEMORY: 0.0}
-    for body in found:
-        for container in body.get("containers", []):
-            for name in use:
-                use[name] += quantity(container.get("usage", {}).get(name, "0"))
-    ages = {
-        body["metadata"]["name"]: (now - datetime.fromisoformat(body["timestamp"])).total_seconds() for body in found
-    }
-    return PodMetrics(use if found else {}, ages)
+    pods = [usage.figure_of(body, now) for body in found]
+    used = [pair for one in pods for pair in one.containers.values()]
+    use = {CPU: float(sum(cores for cores, _ in used)), MEMORY: float(sum(memory for _, memory in used))}
+    return PodMetrics(use if found else {}, {one.pod: one.age for one in pods})
 
 
 def read_autoscaler(system: Installation) -> AutoscalerView:
-    """The autoscaler with the figures that it decides by."""
+    """The HPA and the pod metrics that it acts on."""
     try:
         body = system.cluster.get("horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
     except NotFound:
@@ -127,12 +106,12 @@ def read_autoscaler(system: Installation) -> AutoscalerView:
 
 
 def read_rules(system: Installation) -> GrowthRules:
-    """Targets and sizes that the autoscaler holds now."""
+    """The HPA's current targets and replica bounds."""
     return GrowthRules(read_autoscaler(system), system.profile)
 
 
 def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> AutoscalerView:
-    """The view from the object that Kubernetes shows."""
+    """Parses an HPA object."""
     spec, status = body["spec"], body.get("status", {})
     conditions = {entry["type"]: entry for entry in status.get("conditions", [])}
     return AutoscalerView(
@@ -152,7 +131,7 @@ def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> Autosc
 
 
 def _values(metrics: Sequence[Json], side: str) -> list[tuple[str, str]]:
-    """By resource: the share of what is requested where that is told, else the average."""
+    """By resource: averageUtilization if present, else averageValue."""
     found = []
     for metric in metrics:
         resource = metric.get("resource") or {}
@@ -165,7 +144,7 @@ def _values(metrics: Sequence[Json], side: str) -> list[tuple[str, str]]:
 
 
 def _further(metrics: Sequence[Json]) -> list[str]:
-    """Targets of anything else, or a second one of the same."""
+    """Metrics other than CPU and memory, and duplicates of those."""
     names = [str((metric.get("resource") or {}).get("name") or metric.get("type")) for metric in metrics]
     return [name for place, name in enumerate(names) if name not in NAMES or name in names[:place]]
 
@@ -177,29 +156,29 @@ def _why(condition: Json) -> str:
 
 
 def sees_fresh_figures(limit: float) -> ComplaintMatcher[AutoscalerView]:
-    """Matches when the autoscaler works, sees processor and memory, and no figure is older than `limit` seconds."""
+    """Matches when the HPA is active, sees CPU and memory, and no sample is older than `limit` seconds."""
 
     def complaints(view: AutoscalerView) -> list[str]:
         if not view.exists:
-            return ["there is no autoscaler"]
+            return ["there is no HPA"]
         found = [f"{NO_METRICS} ({view.figures.error})"] if view.figures.error else []
-        found += [f"the autoscaler is not {name}: {why}" for name, why in view.conditions.items()]
-        found += [f"the autoscaler sees no {word} use" for name, word in NAMES.items() if name not in view.sees]
+        found += [f"the HPA is not {name}: {why}" for name, why in view.conditions.items()]
+        found += [f"the HPA sees no {word} use" for name, word in NAMES.items() if name not in view.sees]
         if view.figures.error:
             return found
         if not view.instances:
-            return [*found, "no instance is ready that figures could be of"]
-        found += [f"there is no figure of {name}" for name in view.instances if name not in view.figures.ages]
+            return [*found, "no pod is ready to have metrics"]
+        found += [f"there are no metrics of {name}" for name in view.instances if name not in view.figures.ages]
         old = {name: age for name, age in view.figures.ages.items() if age > limit}
-        return found + [f"the figure of {name} is {age:.0f} s old" for name, age in old.items()]
+        return found + [f"the metrics of {name} are {age:.0f} s old" for name, age in old.items()]
 
-    return without_complaints(f"processor and memory use, no figure older than {limit:g} s", complaints)
+    return without_complaints(f"CPU and memory metrics, none older than {limit:g} s", complaints)
 
 
 def demand_known_use(world: World, limit: float) -> None:
-    """Raises Broken unless there are fresh figures of every instance; those of a new one come after a while.
+    """Raises Broken unless every pod has fresh metrics; a new pod's arrive after a delay.
 
-    When the rules of the autoscaler were looked up, it must see them and work with them.
+    If the scenario has read the HPA's rules, the HPA must see the metrics, too.
     """
     system = world.installation
     if world.things.find(GrowthRules):
@@ -211,26 +190,26 @@ def demand_known_use(world: World, limit: float) -> None:
 
 
 def holds_what_was_agreed(agreed: Autoscaler, part: str) -> ComplaintMatcher[AutoscalerView]:
-    """Matches when the autoscaler steers `part` and holds the profile's targets and sizes, neither more nor less."""
+    """Matches when the HPA targets `part` and has exactly the profile's targets and replica bounds."""
     wanted = {CPU: f"{agreed.cpu_percent} %", MEMORY: agreed.memory_average}
 
     def complaints(view: AutoscalerView) -> list[str]:
         if not view.exists:
-            return ["there is no autoscaler"]
+            return ["there is no HPA"]
         pairs = [
-            ("steers", view.steers, part),
-            ("smallest size", view.minimum, agreed.min),
-            ("largest size", view.maximum, agreed.max),
+            ("scaleTargetRef", view.steers, part),
+            ("minReplicas", view.minimum, agreed.min),
+            ("maxReplicas", view.maximum, agreed.max),
         ]
         found = [f"{name} is {seen} instead of {right}" for name, seen, right in pairs if seen != right]
         for name, word in NAMES.items():
             if not _same(view.targets.get(name, ""), wanted[name]):
                 found.append(f"target of {word} is {view.targets.get(name) or 'not set'} instead of {wanted[name]}")
         found += [f"{way} is switched off (selectPolicy: Disabled)" for way in view.barred]
-        # Each target can make the application grow, and the one that asks for most decides.
+        # The HPA follows whichever metric asks for the most replicas.
         return found + [f"a further target of {NAMES.get(name, name)} was not agreed" for name in view.further]
 
-    return without_complaints(f"{agreed.min} to {agreed.max} instances, {wanted[CPU]} and {wanted[MEMORY]}", complaints)
+    return without_complaints(f"{agreed.min} to {agreed.max} replicas, {wanted[CPU]} and {wanted[MEMORY]}", complaints)
 
 
 def _same(seen: str, wanted: str) -> bool:
@@ -240,10 +219,9 @@ def _same(seen: str, wanted: str) -> bool:
 
 
 def needed(use: Mapping[str, float], request: float, agreed: Autoscaler, slack: float = 1.0) -> int:
-    """Instances that the agreed targets give for this use, within the agreed sizes.
+    """Replicas that the profile's targets require for this usage, within its bounds.
 
-    `request`: cores that one instance asks for. `slack` below 1 asks for no more than the autoscaler must do: it leaves
-    differences of a tenth alone.
+    `request` is one pod's CPU request in cores. A `slack` below 1 allows for the HPA's tolerance.
     """
     share = {CPU: use.get(CPU, 0.0) / (request * agreed.cpu_percent / 100)}  # percent
     if agreed.memory_average:
@@ -252,13 +230,13 @@ def needed(use: Mapping[str, float], request: float, agreed: Autoscaler, slack: 
 
 
 def must_have(use: Mapping[str, float], request: float, agreed: Autoscaler, size: int) -> int:
-    """The size that the autoscaler must bring about at this use when it has set `size`: that one, or a larger one."""
+    """The replicas that the HPA must set at this usage when it has set `size`: the same, or more."""
     wanted = needed(use, request, agreed)
     return wanted if needed(use, request, agreed, SLACK) > size else size
 
 
 def requested_cores(system: Installation) -> float:
-    """Cores that one instance of the application asks for, all its containers together."""
+    """The CPU request of one application pod in cores, summed over its containers."""
     part = system.profile.entry(growing(system.profile))
     spec = system.cluster.get("deployments", part.name, system.namespace)["spec"]["template"]["spec"]
     asked = [entry.get("resources", {}).get("requests", {}).get(CPU, "0") for entry in spec["containers"]]

@@ -1,4 +1,4 @@
-"""The picture of a load peak for the report, from samples and attempts."""
+"""Builds the report's chart of a load peak from samples and attempts."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
 if TYPE_CHECKING:
     from holdfast.autoscaler.load_peak import LoadPeakStory
 
-_LIMIT_S = 2.0  # that one answer may take (JS-854)
+_LIMIT_S = 2.0  # latency limit that the chart draws
 
 
 def attach(story: LoadPeakStory) -> None:
-    """Draws demand, sizes and answers over one time line, and attaches the picture to what runs."""
-    attach_svg("Demand, instances and answers", growth_chart(chart_of(story)))
+    """Attaches a chart of load, replicas and latency over time."""
+    attach_svg("Load, replicas and latency", growth_chart(chart_of(story)))
 
 
 def chart_of(story: LoadPeakStory) -> GrowthChart:
     """What the picture shows."""
     run, zero = story.traffic.run, story.began
     customers = [_point(one, run.to_suite_time(0.0) - zero) for one in story.traffic.attempts(story.traffic.leading)]
-    # The load tells times of the cluster's wall clock; all clocks go equally fast.
+    # The load generator reports the cluster's wall-clock time; the clocks differ only by an offset.
     wall = SYSTEM_CLOCK.now() - story.system.cluster.now().timestamp()
     load = [_point(one, wall - zero) for one in (story.result.attempts if story.result else ())]
     agreed = story.system.profile.autoscaler

@@ -1,4 +1,4 @@
-"""How quick the shop was for its customers while it grew and shrank."""
+"""Latency and errors of the steady traffic while the application scaled up and down."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _PERCENTILE = 0.95
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """One request that was not answered well, and the instances that may have caused it."""
+    """One request that was not answered well, and the pods that may have caused it."""
 
     at: float  # seconds from the beginning of the load peak
     error: str
@@ -29,26 +29,26 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class Latency:
-    """What customers got at their fixed pace, times from the planned start of each request."""
+    """Results of the fixed-rate traffic, timed from each request's scheduled start."""
 
     requests: int
     failures: Sequence[Failure]
     p95: float  # seconds
     troubles: Sequence[str]
-    absent: Sequence[str] = ()  # instances that were sent customers before anybody listened there
+    absent: Sequence[str] = ()  # pods that were endpoints before they listened
 
     def __str__(self) -> str:
         return f"{len(self.failures)} of {self.requests} failed, 95 % within {self.p95:.2f} s"
 
 
 def read_latency(world: World) -> Latency:
-    """Ends the customers, and reads what they got from the beginning of the load peak until now.
+    """Stops the traffic and evaluates it from the start of the load peak.
 
     Raises Unknown when there were too few or the observer did not keep its own pace.
     """
     story = world.things.get(LoadPeakStory)
     if story.injection is None:
-        raise Unknown("there was no rush")
+        raise Unknown("there was no load peak")
     journal = story.traffic.stop()
     since = journal.marks[story.injection.before]
     attempts = [one for one in journal.attempts(story.traffic.leading) if one.planned >= since]
@@ -57,7 +57,7 @@ def read_latency(world: World) -> Latency:
         raise Unknown(f"the observer itself was late or interrupted ({watch}; {journal.end_reason})")
     seen = latency_of(attempts, story.samples, story.began, story.traffic.run.to_suite_time)
     rows = [(f"{one.at:.1f} s", one.error, one.suspects) for one in seen.failures]
-    attach_table("Failed requests", ["when", "error", "instances"], rows)
+    attach_table("Failed requests", ["when", "error", "pods"], rows)
     pace = f"{journal.rates[story.traffic.leading]:g} requests a second, timed from their planned start"
     attach_figures([("requests failed", f"{len(rows)} of {seen.requests}", pace), ("95 %", f"{seen.p95:.2f} s", pace)])
     return seen
@@ -66,7 +66,7 @@ def read_latency(world: World) -> Latency:
 def latency_of(
     attempts: Sequence[Attempt], samples: Sequence[Sample], began: float, to_suite: Callable[[float], float]
 ) -> Latency:
-    """Figures of the attempts; each failure with what the samples around it show. `began` on the suite's clock."""
+    """Evaluates the attempts, relating each failure to the samples around it. `began` is on the suite's clock."""
     lengths = sorted(one.end - one.planned for one in attempts if one.ok)
     failures = [
         Failure(to_suite(one.planned) - began, one.error or one.outcome, _suspects(one, samples, to_suite(one.end)))
@@ -79,7 +79,7 @@ def latency_of(
 
 
 def _suspects(attempt: Attempt, samples: Sequence[Sample], at: float) -> str:
-    """The instance that answered; else those that did not answer, or that came or went, at that moment."""
+    """The pod that answered; else those that did not answer, or that came or went, at that moment."""
     if attempt.instance:
         return attempt.instance
     before = next((one for one in reversed(samples) if one.at <= at), None)
@@ -89,4 +89,4 @@ def _suspects(attempt: Attempt, samples: Sequence[Sample], at: float) -> str:
     if silent:
         return f"silent: {', '.join(silent)}"
     moved = sorted(set(around[0].ready) ^ set(around[-1].ready)) if around else []
-    return f"coming or going: {', '.join(moved)}" if moved else "no instance came, went or was silent"
+    return f"coming or going: {', '.join(moved)}" if moved else "no pod came, went or was silent"

@@ -1,4 +1,4 @@
-"""A load peak of customers as a story: the application grows, serves, and gives back what it no longer needs."""
+"""Runs a load peak, and checks that the application scales up, serves, and scales down again."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.autoscaler.samples import Sample, Sampler, is_calm, longest_pause,
 from holdfast.autoscaler.scaling import ScalingSettings, read_settings
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.progress import Steps
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown, steadily
 from holdfast.clusters import load_generator
 from holdfast.faults.base import Injection
 from holdfast.faults.load import Rush
@@ -26,13 +26,13 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import NORMAL, Traffic, answers_of
 from holdfast.scenario.world import World
 
-_EVERY_S = 2.0  # seconds between two samples: each takes from the processors that the customers need
-_LONGEST_PAUSE_S = 15.0  # without a sample: the autoscaler moves every 15 s, so a size in between would be seen
-_PLATEAU_S = 40.0  # seconds at the end of the load peak in which demand and size have settled: two figures, two looks
+_EVERY_S = 2.0  # between two samples: sampling takes CPU from the system under test
+_LONGEST_PAUSE_S = 15.0  # without a sample: the HPA acts every 15 s, so no replica count is missed
+_PLATEAU_S = 40.0  # at the end of the peak, when load and replicas have settled: two scrapes, two HPA cycles
 _STARTING_S = 60.0  # seconds for a generator to start and to end beside the load peak itself
-_LIFTED_S = 50.0  # seconds from the last step until one instance more serves: figures 25, autoscaler 15, start 10
-_HOLDS_S = 30.0  # seconds for which the smallest size must hold: the autoscaler has decided twice by then
-_SURELY_S = 6.0  # seconds beyond the age of figures from which on all that are looked at are of the present rate
+_LIFTED_S = 50.0  # from the last step until a new pod serves: metrics 25, HPA 15, start 10
+_HOLDS_S = 30.0  # for which minReplicas must hold: two HPA cycles
+_SURELY_S = 6.0  # beyond the metrics lag, after which every sample in use reflects the current rate
 
 
 @dataclass(slots=True)
@@ -42,29 +42,28 @@ class LoadPeakStory:
     system: Installation
     traffic: Traffic
     settings: ScalingSettings
-    request: float  # cores that one instance asks for
+    request: float  # CPU request of one pod, in cores
     sampler: Sampler
-    before: frozenset[str]  # instances at the beginning
+    before: frozenset[str]  # pods at the beginning
     loads: list[LoadRun] = field(default_factory=list)  # steps of the load peak; all of them end with it
     began: float = 0.0  # when the first load was asked for
     ended: float = 0.0  # when it was seen to have ended
     result: LoadResult | None = None
     injection: Injection | None = None
-    reached: float | None = field(default=None)  # when the smallest size was reached again
+    reached: float | None = field(default=None)  # when it was back at minReplicas
 
     @property
     def samples(self) -> list[Sample]:
-        """All samples so far."""
         return self.sampler.samples
 
     @property
     def pause(self) -> float:
-        """The longest time in which nobody looked, in seconds; the start of the load is waited for without looking."""
+        """The longest gap between samples in seconds, not counting the wait for the load to start."""
         return longest_pause([one for one in self.samples if one.at >= self.began])
 
     @property
     def during(self) -> list[Sample]:
-        """Those of the load peak."""
+        """The samples taken during the load peak."""
         return [one for one in self.samples if self.began <= one.at <= self.ended]
 
     @property
@@ -74,48 +73,46 @@ class LoadPeakStory:
 
 
 def prepare(world: World) -> None:
-    """Makes the load generator known to the cluster, and sees the application at its smallest size and at rest.
+    """Installs the load generator, and waits until the application is idle at minReplicas.
 
-    Raises Broken when it does not come down to it by itself.
+    Raises Broken when it does not scale down by itself.
     """
     system, smallest = world.installation, world.installation.profile.autoscaler.min
-    _ = system.observer  # on a new cluster it brings the suite's namespace, in which the generator lies
+    _ = system.observer  # on a new cluster this creates holdfast's namespace, which the generator needs
     world.things.put(load_generator.provide(system.cluster, system.profile.observer, Steps()))
     sampler = Sampler(system, requested_cores(system))
     matcher = is_of_size(smallest)
     reason = "The application does not have its smallest size before the rush"
     world.eventually(lambda _: sampler.look(), matcher, FULL_STRENGTH_S, reason)
-    # Figures of what was there before, such as of instances that started, must not ask for more in the load peak.
+    # Stale metrics, such as those of starting pods, must not trigger a scale-up during the peak.
     late = read_settings(system).figures_late
-    _sample(
-        world, sampler, lambda _: is_calm(sampler.samples, late), FULL_STRENGTH_S, "The figures do not come to rest"
-    )
+    _sample(world, sampler, lambda _: is_calm(sampler.samples, late), FULL_STRENGTH_S, "The pod metrics do not settle")
 
 
 def is_of_size(size: int) -> ComplaintMatcher[Sample]:
-    """Matches when so many instances are desired, alive and ready."""
+    """Matches when so many pods are desired, alive and ready."""
 
     def complaints(seen: Sample) -> list[str]:
         if (seen.desired, len(seen.living), len(seen.ready)) == (size, size, size):
             return []
         if seen.desired < size:
-            return [f"only {seen.desired} instances are desired, the agreed smallest size is {size}"]
+            return [f"only {seen.desired} replicas are desired, the agreed minimum is {size}"]
         counts = f"{seen.desired} are desired, {len(seen.living)} alive, {len(seen.ready)} ready"
-        # Whoever has no figures gives nothing back: the cause comes before what it has led to.
-        return [*seen.trouble, f"the extra instances were not given back: {counts}, the agreed smallest size is {size}"]
+        # Without metrics the HPA does not scale down, so that cause is listed first.
+        return [*seen.trouble, f"the extra replicas were not removed: {counts}, the agreed minimum is {size}"]
 
-    return without_complaints(f"{size} instances, all ready", complaints)
+    return without_complaints(f"{size} replicas, all ready", complaints)
 
 
 def begin_peak(world: World, seconds: float) -> LoadPeakStory:
-    """So many seconds of load, with the size looked at all the while; returns when the load has ended."""
+    """Applies load for `seconds` while sampling the replicas; returns when the load has ended."""
     system, traffic = world.installation, world.traffic
     traffic.warm_up(world.suite.limits.warm_up)
     request = requested_cores(system)
     sampler = Sampler(system, request)
     story = LoadPeakStory(system, traffic, read_settings(system), request, sampler, frozenset(sampler.look().living))
     world.clean_ups.add("draw the load peak", lambda: growth_picture.attach(story))
-    ready = injector(world)  # before the time begins: it looks whether all is at rest
+    ready = injector(world)  # before the clock starts: it waits for a steady state
     story.began = SYSTEM_CLOCK.now()
     _make_larger(world, story, first_rate(system.profile.autoscaler), seconds)
     _rise(world, story, seconds)
@@ -129,24 +126,24 @@ def begin_peak(world: World, seconds: float) -> LoadPeakStory:
 
 
 def _rise(world: World, story: LoadPeakStory, seconds: float) -> None:
-    """One step after the other, each when the figures of the one before are there, until one instance more is due."""
+    """Raises the load step by step, waiting for each step's metrics, until one more replica is due."""
     latest = story.began + seconds - _PLATEAU_S - _LIFTED_S
     wait = _SURELY_S + story.settings.figures_late
     agreed = story.system.profile.autoscaler
     while not asked_for(story.samples, agreed) and (told := SYSTEM_CLOCK.now() + wait) <= latest:
-        _sample(world, story.sampler, partial(_is_told, story, told), wait + _LONGEST_PAUSE_S, "The use was not told")
+        _sample(world, story.sampler, partial(_is_told, story, told), wait + _LONGEST_PAUSE_S, "No pod metrics arrived")
         rate = sum(load.plan.rate for load in story.loads)
         if more := missing(story.samples, story.traffic, rate, story.request, agreed):
             _make_larger(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())
 
 
 def _is_told(story: LoadPeakStory, since: float, last: Sample) -> bool:
-    """Whether figures of the present rate are there, or no longer needed."""
+    """Whether metrics of the present rate are there, or no longer needed."""
     return last.at >= since or last.desired > story.system.profile.autoscaler.min
 
 
 def _make_larger(world: World, story: LoadPeakStory, rate: int, seconds: float) -> None:
-    """Another load, which ends with those before it."""
+    """Starts another load generator that ends together with the earlier ones."""
     url, headers = story.traffic.request()
     plan = LoadPlan(url, rate, round(seconds), headers)
     load = LoadRun(story.system.cluster, plan, world.things.get(Generator), story.system.run)
@@ -156,38 +153,25 @@ def _make_larger(world: World, story: LoadPeakStory, rate: int, seconds: float) 
 
 
 def _sample(world: World, sampler: Sampler, enough: Callable[[Sample], bool], within: float, reason: str) -> Sample:
-    """Samples again and again until it is enough. Raises Unknown when that does not come."""
+    """Samples until `enough` holds. Raises Unknown on timeout."""
     over: ComplaintMatcher[Sample] = without_complaints("the end", lambda one: [] if enough(one) else [str(one)])
     try:
-        return _looking(world, sampler, over, within, reason, must_take_it=True)
+        return world.eventually(
+            lambda _: sampler.look(), over, within, reason, pause=steadily(_EVERY_S), must_take_it=True
+        )
     except AssertionError as late:
         raise Unknown(str(late)) from late
 
 
-def _looking(
-    world: World,
-    sampler: Sampler,
-    matcher: ComplaintMatcher[Sample],
-    within: float,
-    reason: str,
-    *,
-    must_take_it: bool = False,
-) -> Sample:
-    def pause(deadline: Deadline) -> None:
-        SYSTEM_CLOCK.sleep(deadline.left(at_most=_EVERY_S))
-
-    return world.eventually(lambda _: sampler.look(), matcher, within, reason, pause=pause, must_take_it=must_take_it)
-
-
 @dataclass(frozen=True, slots=True)
 class Growth:
-    """What the load peak made of the application."""
+    """How the application scaled up under the load peak."""
 
     story: LoadPeakStory
-    due: int  # instances that use and target gave at the end of the load peak at least; 0 when nobody told the use
+    due: int  # replicas that usage and target required at the end of the peak; 0 without metrics
     grown_after: float | None  # seconds from the demand for them until so many were ready; None when they never were
-    idle: list[str]  # new instances that were ready and served nobody
-    forbidden: list[str] = field(default_factory=list)  # why the largest size, which was not asked for, could not be
+    idle: list[str]  # new pods that were ready and served nobody
+    forbidden: list[str] = field(default_factory=list)  # why the ResourceQuota would not admit maxReplicas
 
     def __str__(self) -> str:
         when = "never" if self.grown_after is None else f"after {self.grown_after:.0f} s"
@@ -195,7 +179,7 @@ class Growth:
 
 
 def growth(world: World) -> Growth:
-    """Reads the load peak, and attaches its figures."""
+    """Evaluates the load peak and attaches its measurements."""
     story = world.things.get(LoadPeakStory)
     due = _due(story)
     size = max(due, story.peak)
@@ -208,10 +192,10 @@ def growth(world: World) -> Growth:
 
 
 def _waited(story: LoadPeakStory, size: int, until: float) -> float:
-    """Seconds for which so many were asked for without a break, at the longest, until they were ready.
+    """The longest unbroken time for which `size` replicas were required before they were ready.
 
-    What the autoscaler is told comes later than the demand, so that is added. A single figure that asks for more, such
-    as of an instance that starts, may be over before the autoscaler looks: it does not begin the time.
+    The metrics lag is added. A single high sample, such as that of a starting pod, may pass before the HPA sees it,
+    so it does not start the clock.
     """
     agreed, since, longest = story.system.profile.autoscaler, until, 0.0
     for one in story.during:
@@ -222,14 +206,14 @@ def _waited(story: LoadPeakStory, size: int, until: float) -> float:
 
 
 def _due(story: LoadPeakStory) -> int:
-    """What use and target give at the end of the load peak, or gave before it when that was answered by growing."""
+    """Replicas that usage and target require at the end of the peak, or required earlier if the HPA scaled up."""
     plateau = [one.use for one in story.during if one.use and one.at > story.ended - _PLATEAU_S]
     if not plateau:
         return 0
     agreed = story.system.profile.autoscaler
     use = {name: median(one[name] for one in plateau) for name in plateau[0]}
     least = needed(use, story.request, agreed, SLACK)
-    # The use of one size more is a little less than what asked for it, when processors have become quicker.
+    # Usage may fall just below the threshold after the scale-up, if the CPUs have become faster.
     asked = max((must_have(one.use, story.request, agreed, agreed.min) for one in story.during if one.use), default=0)
     return max(least, min(asked, story.peak))
 
@@ -244,7 +228,7 @@ def _idle(story: LoadPeakStory) -> list[str]:
 
 
 def has_grown_within(limit: float) -> ComplaintMatcher[Growth]:
-    """Matches when the size rose to what use and target give, in time, served, and never above the agreed maximum.
+    """Matches when the required replicas were ready in time and served, and maxReplicas was never exceeded.
 
     Raises Unknown when the load was not the one that was planned, or asked for no growth.
     """
@@ -255,24 +239,24 @@ def has_grown_within(limit: float) -> ComplaintMatcher[Growth]:
         found = [verdict] if verdict else []
         if story.peak > agreed.max or any(len(one.living) > agreed.max for one in story.samples):
             largest = max([story.peak, *(len(one.living) for one in story.samples)])
-            found.append(f"there were {largest} instances, the agreed maximum is {agreed.max}")
+            found.append(f"there were {largest} replicas, the agreed maximum is {agreed.max}")
         if not seen.due:
-            found.append(f"the size has not changed with demand: nobody told the use ({NO_METRICS})")
+            found.append(f"the replicas have not followed the load: the usage is not known ({NO_METRICS})")
         elif seen.due <= agreed.min:
-            raise Unknown(f"the rush asked for no more than {agreed.min} instances: {_use(story)}")
+            raise Unknown(f"the load peak required no more than {agreed.min} replicas: {_use(story)}")
         elif story.peak < seen.due:
-            found.append(f"{story.peak} instances were desired, use and target give {seen.due}: {_use(story)}")
+            found.append(f"{story.peak} replicas were desired, usage and target require {seen.due}: {_use(story)}")
         elif seen.grown_after is None:
             most = max(len(one.ready) for one in story.during)
-            found.append(f"only {most} of {max(seen.due, story.peak)} instances became ready during the rush")
+            found.append(f"only {most} of {max(seen.due, story.peak)} replicas became ready during the load peak")
         elif seen.grown_after > limit:
-            found.append(f"{seen.grown_after:.0f} s passed until {seen.due} instances were ready")
-        found += [f"the new instance {name} was ready and served nobody" for name in seen.idle]
+            found.append(f"{seen.grown_after:.0f} s passed until {seen.due} replicas were ready")
+        found += [f"the new pod {name} was ready and served no request" for name in seen.idle]
         found += seen.forbidden
-        missing = [] if story.settings.exists else ["there is no autoscaler"]
+        missing = [] if story.settings.exists else ["there is no HPA"]
         return [*missing, *troubles(story.during), *found] if found else []
 
-    return without_complaints(f"as many instances as the demand asks for, serving within {limit:g} s", complaints)
+    return without_complaints(f"as many replicas as the load requires, serving within {limit:g} s", complaints)
 
 
 def _demand_evidence(story: LoadPeakStory) -> str:
@@ -288,14 +272,14 @@ def _demand_evidence(story: LoadPeakStory) -> str:
 
 
 def demand_samples(story: LoadPeakStory) -> None:
-    """Raises Unknown when there was a time in which the size could have been anything."""
+    """Raises Unknown when a gap between samples could hide a change of replicas."""
     if story.pause > _LONGEST_PAUSE_S:
-        raise Unknown(f"nobody could look at the size for {story.pause:.0f} s")
+        raise Unknown(f"the replicas could not be sampled for {story.pause:.0f} s")
 
 
 def _use(story: LoadPeakStory) -> str:
     most = max((one.use.get("cpu", 0.0) for one in story.during), default=0.0)
-    return f"{most * 1000:.0f}m processor used at most"  # millicores
+    return f"{most * 1000:.0f}m CPU used at most"  # millicores
 
 
 def _attach_growth(seen: Growth) -> None:
@@ -304,7 +288,7 @@ def _attach_growth(seen: Growth) -> None:
     result = story.result
     rows = [
         ("grown after", when, str(bar)),
-        ("size", f"{len(story.before)} to {story.peak}", f"use and target give {seen.due}; {_use(story)}"),
+        ("replicas", f"{len(story.before)} to {story.peak}", f"usage and target require {seen.due}; {_use(story)}"),
         (
             "load",
             str(result.judge()) if result else "unknown",
@@ -318,7 +302,7 @@ def _attach_growth(seen: Growth) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Shrinking:
-    """How the application came back to its smallest size."""
+    """How the application scaled back down to minReplicas."""
 
     story: LoadPeakStory
 
@@ -327,17 +311,17 @@ class Shrinking:
 
 
 def demand_shrinking(world: World, limit: float) -> None:
-    """Raises Broken unless the smallest size is reached in time after the load peak; attaches the figures."""
+    """Raises Broken unless minReplicas is reached in time after the load peak; attaches the measurements."""
     story, smallest = world.things.get(LoadPeakStory), world.installation.profile.autoscaler.min
     if story.peak <= smallest:
         raise Broken("The size has not changed: nothing was given back, because the application had not grown")
     at_rest = is_of_size(smallest)
     matcher: ComplaintMatcher[Sample] = without_complaints(
-        f"{smallest} instances again", lambda one: [*at_rest.complaints(one), *_blame(story, one, smallest)]
+        f"{smallest} replicas again", lambda one: [*at_rest.complaints(one), *_blame(story, one, smallest)]
     )
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.ended))
     reason = f"The extra instances were not given back within {limit:g} s"
-    _looking(world, story.sampler, matcher, left, reason)
+    world.eventually(lambda _: story.sampler.look(), matcher, left, reason, pause=steadily(_EVERY_S))
     story.reached = SYSTEM_CLOCK.now()
     bar = story.settings.shrinking(story.peak, smallest)
     rows = [("given back after", f"{story.reached - story.ended:.0f} s", str(bar))]
@@ -351,7 +335,7 @@ def _blame(story: LoadPeakStory, seen: Sample, smallest: int) -> list[str]:
 
 
 def hold(world: World) -> Shrinking:
-    """Looks for some time more: a size that swings would rise again in it."""
+    """Keeps sampling for a while, to catch an HPA that flaps."""
     story = world.things.get(LoadPeakStory)
     until = SYSTEM_CLOCK.now() + _HOLDS_S
     _sample(world, story.sampler, lambda one: one.at >= until, _HOLDS_S + _LONGEST_PAUSE_S, "The time does not pass")
@@ -359,17 +343,17 @@ def hold(world: World) -> Shrinking:
 
 
 def stays_small() -> ComplaintMatcher[Shrinking]:
-    """Matches when the size was never below the agreed smallest and did not rise again once it had fallen."""
+    """Matches when the replicas never fell below minReplicas and did not rise again after falling."""
 
     def complaints(seen: Shrinking) -> list[str]:
         story, smallest = seen.story, seen.story.system.profile.autoscaler.min
         if story.reached is None:
-            raise Unknown("the smallest size was not reached")
+            raise Unknown("minReplicas was not reached")
         demand_samples(story)
         least = min(min(one.desired, len(one.living)) for one in story.samples)
-        found = [f"there were only {least} instances, the agreed minimum is {smallest}"] if least < smallest else []
+        found = [f"there were only {least} replicas, the agreed minimum is {smallest}"] if least < smallest else []
         late = [one for one in story.samples if one.at > story.reached and one.desired != smallest]
-        found += [f"the smallest size did not hold: {late[0].desired} instances"] if late else []
+        found += [f"minReplicas did not hold: {late[0].desired} replicas"] if late else []
         return found + rises_after_a_fall(story.samples)
 
-    return without_complaints("the smallest size, with one change of direction in the whole story", complaints)
+    return without_complaints("minReplicas, after one scale-up and one scale-down", complaints)

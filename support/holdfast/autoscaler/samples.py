@@ -1,4 +1,4 @@
-"""Samples of the application's size: what is desired, what serves, what use and target would give."""
+"""Samples the application's desired, ready and required replicas."""
 
 from __future__ import annotations
 
@@ -12,35 +12,35 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import Json
 from holdfast.scenario.installation import Installation
 
-_ANSWER_S = 1.0  # seconds for one answer of an instance that has just come into service
+_ANSWER_S = 1.0  # seconds for one answer of a pod that has just come into service
 _QUOTA = "exceeded quota"
 _REFUSED = f"[Errno {errno.ECONNREFUSED}]"
 
 
 @dataclass(frozen=True, slots=True)
 class Sample:
-    """One look. Times are seconds on the suite's clock."""
+    """One sample. Times are seconds on the suite's clock."""
 
     at: float
-    desired: int  # what the workload is set to
-    living: Sequence[str]  # instances that are not about to leave
+    desired: int  # spec.replicas
+    living: Sequence[str]  # pods that are not terminating
     ready: Sequence[str]  # of these, the ones that receive requests
-    use: Mapping[str, float] = field(default_factory=dict)  # cores and bytes; empty when nobody tells
-    need: int = 0  # instances that use and target give within the agreed sizes; 0 when nobody tells
-    trouble: Sequence[str] = ()  # why there are no more instances
-    silent: Sequence[str] = ()  # instances that receive requests and do not answer
-    absent: Sequence[str] = ()  # of these, the ones at whose address nobody listens: no matter of being busy
+    use: Mapping[str, float] = field(default_factory=dict)  # cores and bytes; empty without metrics
+    need: int = 0  # replicas that usage and target require, within the bounds; 0 without metrics
+    trouble: Sequence[str] = ()  # why there are no more pods
+    silent: Sequence[str] = ()  # pods that receive requests and do not answer
+    absent: Sequence[str] = ()  # of these, the ones that refuse connections, which load does not explain
 
     def __str__(self) -> str:
-        return f"{len(self.ready)} ready of {self.desired} desired, use and target give {self.need or 'nothing'}"
+        return f"{len(self.ready)} ready of {self.desired} desired, usage and target require {self.need or 'nothing'}"
 
 
 class Sampler:
-    """Looks, and keeps what it saw."""
+    """Takes samples and keeps them."""
 
     def __init__(self, system: Installation, request: float) -> None:
         self._system, self._request = system, request
-        self._answered: set[str] = set()  # instances that have answered once
+        self.answered: set[str] = set()  # pods that have answered a probe
         self.samples: list[Sample] = []
 
     def look(self) -> Sample:
@@ -67,22 +67,17 @@ class Sampler:
         return sample
 
     def _trouble(self, name: str, ip: str) -> str:
-        """Asked until it has answered once: what a new instance does while it starts is the question here."""
-        if name in self._answered:
+        """Probes a pod until its first response: only its behaviour during start-up matters here."""
+        if name in self.answered:
             return ""
         trouble = self._system.exchanges[growing(self._system.profile)](ip, _ANSWER_S)
         if not trouble:
-            self._answered.add(name)
+            self.answered.add(name)
         return trouble
-
-    @property
-    def answered(self) -> frozenset[str]:
-        """Instances that have answered a question of the suite."""
-        return frozenset(self._answered)
 
 
 def _refusals(workload: Json) -> list[str]:
-    """What the workload says about instances that it may not make."""
+    """The Deployment's ReplicaFailure conditions."""
     conditions = workload.get("status", {}).get("conditions", [])
     told = [
         str(one.get("message", "")) for one in conditions if (one["type"], one["status"]) == ("ReplicaFailure", "True")
@@ -91,7 +86,7 @@ def _refusals(workload: Json) -> list[str]:
 
 
 def is_calm(samples: Sequence[Sample], seconds: float) -> bool:
-    """Whether for so long the same instances have served, and no figure has asked for more than they are."""
+    """Whether the same pods have been ready for `seconds`, and no sample required more."""
     last = samples[-1]
     restless = [
         one.at
@@ -102,16 +97,16 @@ def is_calm(samples: Sequence[Sample], seconds: float) -> bool:
 
 
 def longest_pause(samples: Sequence[Sample]) -> float:
-    """Seconds of the longest time in which nobody looked; infinite without two looks."""
+    """The longest gap between samples in seconds; infinite with fewer than two."""
     return max((later.at - earlier.at for earlier, later in pairwise(samples)), default=float("inf"))
 
 
 def troubles(samples: Sequence[Sample]) -> list[str]:
-    """What stood in the way, each thing once; instances that were sent requests and did not answer, by name."""
+    """The distinct obstacles to scaling, and the ready pods that did not answer."""
     found = list(dict.fromkeys(text for sample in samples for text in sample.trouble))
     silent = list(dict.fromkeys(name for sample in samples for name in sample.silent))
     if silent:
-        found.append(f"instances receive requests although they do not answer: {', '.join(silent)}")
+        found.append(f"pods receive requests although they do not answer: {', '.join(silent)}")
     return found
 
 
@@ -120,6 +115,6 @@ def rises_after_a_fall(samples: Sequence[Sample]) -> list[str]:
     found, fallen = [], False
     for earlier, later in pairwise(samples):
         if later.desired > earlier.desired and fallen:
-            found.append(f"the size rose again from {earlier.desired} to {later.desired} after it had fallen")
+            found.append(f"the replicas rose again from {earlier.desired} to {later.desired} after a scale-down")
         fallen = fallen or later.desired < earlier.desired
     return found

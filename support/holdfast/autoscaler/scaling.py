@@ -1,4 +1,4 @@
-"""Settings of growth and shrinking as they are now, and the bars that follow from them."""
+"""The live HPA and metrics settings, and the time budgets for scaling that follow from them."""
 
 from __future__ import annotations
 
@@ -10,42 +10,42 @@ from holdfast.observer import recovery_budget
 from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.installation import Installation
 
-_STOCK_WINDOW_S = 300.0  # before the autoscaler shrinks, when nothing is set
+_STOCK_WINDOW_S = 300.0  # default scale-down stabilization window
 _STOCK_DOWN = {"type": "Percent", "value": 100, "periodSeconds": 15}  # likewise
 _MOST_STEPS = 100  # more than any agreed size has
 
 
 @dataclass(frozen=True, slots=True)
 class ScalingSettings:
-    """What growth and shrinking depend on. Seconds."""
+    """The settings that determine how fast the HPA scales, in seconds."""
 
-    metrics: float  # between two figures
-    period: float  # between two looks of the autoscaler
+    metrics: float  # metrics resolution
+    period: float  # HPA sync period
     pod_ready: float
     start_delay: float
-    window: float  # for which the autoscaler remembers the highest need
-    down: Sequence[Json]  # policies of shrinking
-    disabled: bool  # shrinking is switched off
-    exists: bool = True  # whether there is an autoscaler at all
+    window: float  # scale-down stabilization window
+    down: Sequence[Json]  # scale-down policies
+    disabled: bool  # scale-down is disabled
+    exists: bool = True  # whether there is an HPA at all
 
     @property
     def figures_late(self) -> float:
-        """By how much figures are behind the demand, at most."""
+        """The longest lag of the metrics behind the load."""
         return recovery_budget.KUBELET_S + self.metrics
 
     def growth(self) -> RecoveryBudget:
-        """B11."""
+        """The time budget for a scale-up."""
         return recovery_budget.growth(self.metrics, self.period, self.pod_ready, start_delay=self.start_delay)
 
     def shrinking(self, size: int, smallest: int) -> RecoveryBudget:
-        """B12, from a size to the smallest."""
+        """The time budget for a scale-down from `size` to `smallest`."""
         step = max(float(policy["periodSeconds"]) for policy in self.down)
         return recovery_budget.shrinking(
             self.window, self.steps(size, smallest), self.metrics, self.period, period=step
         )
 
     def steps(self, size: int, smallest: int) -> int:
-        """Steps from a size to the smallest: with the policy that allows most, as the autoscaler takes it."""
+        """Scale-down steps from `size` to `smallest` under the most permissive policy, which the HPA selects."""
         taken = 0
         while size > smallest and taken < _MOST_STEPS:
             size -= max(1, *(_most(policy, size) for policy in self.down))
@@ -55,8 +55,8 @@ class ScalingSettings:
     def blame(self) -> list[str]:
         """The setting that forbids shrinking, if there is one."""
         if not self.exists:
-            return ["there is no autoscaler"]
-        return ["shrinking is switched off in the autoscaler (selectPolicy Disabled)"] if self.disabled else []
+            return ["there is no HPA"]
+        return ["scale-down is switched off in the HPA (selectPolicy Disabled)"] if self.disabled else []
 
 
 def _most(policy: Json, size: int) -> int:
@@ -65,7 +65,7 @@ def _most(policy: Json, size: int) -> int:
 
 
 def read_settings(system: Installation) -> ScalingSettings:
-    """The settings now; without an autoscaler as they would be when nothing is set."""
+    """The live settings; Kubernetes' defaults when there is no HPA."""
     agreed, platform = system.profile.autoscaler, system.profile.cluster.times
     try:
         spec = system.cluster.get("horizontalpodautoscalers", agreed.name, system.namespace)["spec"]

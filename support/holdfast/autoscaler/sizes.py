@@ -1,4 +1,4 @@
-"""A size that somebody sets by hand, and its correction."""
+"""Scales the Deployment by hand beyond the HPA's bounds, and checks that the HPA corrects it."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SIDES = ("few", "many")
 
 @dataclass(frozen=True, slots=True)
 class SizeByHand:
-    """A size that was set."""
+    """A replica count that was set by hand."""
 
     size: int
     at: float  # on the suite's clock
@@ -27,13 +27,11 @@ class SizeByHand:
 
 
 def set_by_hand(world: World, side: str) -> SizeByHand:
-    """Sets the application to one instance too "few" or too "many", beside the agreed sizes."""
+    """Scales the application to one replica too "few" or too "many" for the profile's bounds."""
     system, agreed = world.installation, world.installation.profile.autoscaler
     size = agreed.min - 1 if side == "few" else agreed.max + 1
     if size < 1:
-        raise Unknown(
-            "the smallest agreed size is 1: without any instance the autoscaler is switched off, as documented"
-        )
+        raise Unknown("minReplicas is 1, and scaling to 0 replicas switches the HPA off")
     sampler, ready = Sampler(system, requested_cores(system)), injector(world)
     fault, at = SizeSet(system.namespace, system.profile.entry(growing(system.profile)).name, size), SYSTEM_CLOCK.now()
     ready.inject(fault, [], [])
@@ -41,7 +39,7 @@ def set_by_hand(world: World, side: str) -> SizeByHand:
 
 
 def demand_correction(world: World, limit: float) -> None:
-    """Raises Broken unless the size is within the agreed ones again, in instances that are ready, in time."""
+    """Raises Broken unless the ready replicas are within the bounds again in time."""
     by_hand = world.things.get(SizeByHand)
     matcher = is_within(world.installation.profile.autoscaler)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - by_hand.at))
@@ -54,14 +52,14 @@ def demand_correction(world: World, limit: float) -> None:
 
 
 def is_within(agreed: Autoscaler) -> ComplaintMatcher[Sample]:
-    """Matches when desired, living and ready instances are within the agreed sizes and the same number."""
+    """Matches when desired, living and ready pods are within the agreed sizes and the same number."""
 
     def complaints(seen: Sample) -> list[str]:
         found = list(seen.trouble)
         if not agreed.min <= seen.desired <= agreed.max:
-            found.append(f"{seen.desired} instances are desired, {agreed.min} to {agreed.max} are agreed")
+            found.append(f"{seen.desired} replicas are desired, {agreed.min} to {agreed.max} are agreed")
         elif not len(seen.ready) == len(seen.living) == seen.desired:
-            found.append(f"{len(seen.ready)} of {len(seen.living)} instances are ready, {seen.desired} are desired")
+            found.append(f"{len(seen.ready)} of {len(seen.living)} replicas are ready, {seen.desired} are desired")
         return found
 
-    return without_complaints(f"{agreed.min} to {agreed.max} instances, all ready", complaints)
+    return without_complaints(f"{agreed.min} to {agreed.max} replicas, all ready", complaints)

@@ -1,1 +1,1 @@
-"""Calls between services: disturbed on their way, counted for each request, and followed in its trace."""
+"""Calls between services: fault injection through a proxy, call counts per request, and traces."""

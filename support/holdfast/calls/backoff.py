@@ -1,4 +1,4 @@
-"""How long a service that fails is left alone before it is tried again, by the log of the proxy in front of it."""
+"""Checks a circuit breaker's pauses between calls to a failing service, from the fault proxy's log."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _LOOK_S = 20.0  # seconds beyond both pauses in which it must be used again
 
 @dataclass(frozen=True, slots=True)
 class Tries:
-    """Seconds without a call, one pause after the other, and the calls since."""
+    """The pauses between calls in seconds, and the number of calls since the last pause."""
 
     pauses: Sequence[float]
     since: int
@@ -30,7 +30,7 @@ class Tries:
 
 
 def look(world: World, service: str, pause: float) -> Tries:
-    """Since the failure began. Only what is long enough for half a pause is one: customers come at any time."""
+    """Calls since the fault began. Only a gap over half of `pause` counts as one, since traffic is irregular."""
     calls, fault = proxy_of(world.installation).calls(service), world.incident.injection.fault
     met = [call["start_ms"] for call in calls if isinstance(fault, CallsDisturbed) and call["fault"] == fault.id]
     starts = sorted(call["start_ms"] / 1000 for call in calls if met and call["start_ms"] >= min(met))

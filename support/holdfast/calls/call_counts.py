@@ -1,4 +1,4 @@
-"""How often a service was called for each request, by the log of the proxy in front of it."""
+"""Counts the calls to a service per request ID, from the fault proxy's log."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from holdfast.scenario.world import World
 
 TIMES = {"once": 1, "twice": 2, "three times": 3}
 _WRITTEN_S = 10.0  # seconds until a call is in the log that the cluster shows; usually well below one
-_LATEST_S = 60  # seconds since the latest requests at most: a call without an id before them says nothing of them
+_LATEST_S = 60  # age of the latest requests at most: an older call without an ID is not theirs
 _UNSEEN_S = 2.0  # seconds for which no further call may turn up: one that was made has been written down by then
-_UNITS = {"H": 3600, "M": 60, "S": 1, "m": 1e-3, "u": 1e-6, "n": 1e-9}  # of a deadline of gRPC, in seconds
+_UNITS = {"H": 3600, "M": 60, "S": 1, "m": 1e-3, "u": 1e-6, "n": 1e-9}  # units of the grpc-timeout header, in seconds
 _ROUNDED = 1.01  # gRPC rounds it up to three digits
 
 
@@ -35,14 +35,14 @@ class Counted:
 
 
 def count(proxy: CallProxy, service: str, requests: Collection[str]) -> Counted:
-    """The calls for each of these requests, by their ids.
+    """The calls for each of these requests, by their IDs.
 
-    Raises Unknown when there is no request, or a call without any id: it may have been made for each of them.
+    Raises Unknown when there is no request, or a call without any ID: it may have been made for each of them.
     """
     seen = Counter(str(call["request_id"]) for call in proxy.calls(service))
     if not requests or any(call["request_id"] == "-" for call in proxy.calls(service, _LATEST_S)):
-        why = "a call tells no id" if requests else "no request with an id was answered"
-        raise Unknown(f"nobody knows how often the {service} was called for each request: {why}")
+        why = "a call has no request ID" if requests else "no request with an ID was answered"
+        raise Unknown(f"the calls to the {service} cannot be counted per request: {why}")
     return Counted(service, {one: seen[one] for one in requests})
 
 
@@ -77,10 +77,7 @@ def demand_first_only(world: World, service: str, number: int) -> None:
 
 
 def demand_deadline(world: World, service: str, limit: float) -> None:
-    """Raises Broken unless each call for the latest requests told a service that it has `limit` seconds at most.
-
-    Only gRPC tells that.
-    """
+    """Raises Broken unless each gRPC call for the latest requests had a deadline of at most `limit` seconds."""
     proxy, requests = proxy_of(world.installation), world.things.latest(Answers).ids
 
     def look(_: Deadline) -> list[str]:

@@ -1,4 +1,4 @@
-"""Why an answer took long: services were called one after the other, or one of them held everybody up."""
+"""Explains slow responses: services were called sequentially, or one blocked unrelated requests."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.inspection_results import Answers, come_within
 from holdfast.scenario.world import World
 
-_FELT_MS = 100  # of a call that somebody notices who has to wait for it
+_FELT_MS = 100  # a call this long adds noticeable latency
 
 
 def demand_answers(world: World, limit: float) -> None:
-    """Raises Broken unless whoever asked last was answered well and in time, `limit` in seconds."""
+    """Raises Broken unless the latest requests succeeded within `limit` seconds."""
     answers = world.things.latest(Answers)
     trouble = answers.trouble(limit)
     if trouble and world.installation.profile.fault_proxy:
@@ -31,7 +31,7 @@ def demand_answers(world: World, limit: float) -> None:
 
 
 def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
-    """Whether customers for whom a disturbed service is never called had to wait `limit` seconds for it, too."""
+    """Whether requests that never call the disturbed service also waited `limit` seconds for it."""
     fault, attempts = incident.injection.fault, incident.traffic.attempts(incident.traffic.leading)
     if not isinstance(fault, CallsDisturbed) or not attempts:
         return []
@@ -44,7 +44,7 @@ def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]
 
 
 def called_in_turn(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
-    """Which service was only called when another one had answered, where both were only asked to tell something."""
+    """GET calls to different services that ran sequentially, though they could have run in parallel."""
     found: dict[str, None] = {}  # a set that keeps its order
     calls = [(call, service) for service in proxy.routes for call in proxy.calls(service) if call["method"] == "GET"]
     for request in requests:

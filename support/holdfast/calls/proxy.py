@@ -1,4 +1,4 @@
-"""The proxy through which services call each other: what it calls each of them, and which calls it has seen."""
+"""The fault proxy between services: its routes and its access log."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.kube.workloads import is_ready
 from holdfast.scenario.installation import Installation
 
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
-# A status that a plan speaks of, as a gRPC service says it: INTERNAL, and twice UNAVAILABLE.
+# HTTP statuses of a plan as gRPC codes: INTERNAL, UNAVAILABLE, UNAVAILABLE.
 _CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
 _NO_CALL = '"method":"<BADREQ>"'  # in the line of a connection that ended before its request; such a line is no JSON
 _HTTP_ONLY = ("kind=cut", "kind=malformed")
@@ -26,14 +26,14 @@ class CallProxy:
 
     system: Installation
     place: Place
-    control: int  # the port at which it is told what to do
-    routes: Mapping[str, str]  # name of an entry of the profile -> what the proxy calls it
+    control: int  # control port
+    routes: Mapping[str, str]  # profile entry -> route name
     grpc: Collection[str] = ()  # those of these routes that speak gRPC
 
     def route(self, service: str) -> str:
-        """What the proxy calls a service. Raises Unknown when nobody calls that through it."""
+        """The route of a service. Raises Unknown when the proxy has none."""
         if service not in self.routes:
-            raise Unknown(f"nobody calls the {service} through the proxy, only the {' and the '.join(self.routes)}")
+            raise Unknown(f"the proxy has no route to the {service}, only to the {' and the '.join(self.routes)}")
         return self.routes[service]
 
     def disturbance(self, service: str, plan: str, seconds: float) -> CallsDisturbed:
@@ -57,7 +57,7 @@ class CallProxy:
 
 
 def proxy_of(system: Installation) -> CallProxy:
-    """The system's proxy. Raises Unknown when the profile names none, or when not exactly one instance is ready."""
+    """The system's proxy. Raises Unknown when the profile names none, or when not exactly one pod is ready."""
     section = system.profile.fault_proxy
     if section is None:
         raise Unknown("the profile names no fault proxy")
@@ -65,7 +65,7 @@ def proxy_of(system: Installation) -> CallProxy:
     labels = ",".join(f"{name}={value}" for name, value in selector.items())
     ready = [body for body in system.cluster.list("pods", system.namespace, labels) if is_ready(body)]
     if len(ready) != 1:
-        raise Unknown(f"{len(ready)} instances of {section.service} are ready, and one must be told and asked")
+        raise Unknown(f"{len(ready)} pods of {section.service} are ready, and exactly one is needed")
     place = Place(system.namespace, ready[0]["metadata"]["name"], ready[0]["spec"]["containers"][0]["name"])
     told = system.cluster.exec(place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container).stdout
     lines = [line.split() for line in told.splitlines() if line.strip()]  # name, protocol, port, target

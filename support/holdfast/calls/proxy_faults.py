@@ -1,4 +1,4 @@
-"""What may happen to the calls to a service on purpose, in the words of the features."""
+"""Faults that the proxy injects into calls to a service, keyed by the features' wording."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from hamcrest import anything
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.calls.proxy import proxy_of
-from holdfast.checks.victims import Loss, Trouble, Victim
 from holdfast.scenario import incident
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.victim import Loss, Trouble, Victim
 from holdfast.scenario.world import World
 
-_NEXT_S = 60.0  # seconds for which the next call may let itself be waited for
+_NEXT_S = 60.0  # to wait for the next call
 _WRITTEN_S = 15.0  # seconds until a call that was held is in the log, too
-_HELD_MS = 10_000  # milliseconds for which a call to a service that hangs is held: longer than anybody may have to wait
+_HELD_MS = 10_000  # for which a hanging call is held: longer than any promised response time
 
-# In the words of the proxy.
+# Values are plans in the proxy's syntax.
 _TROUBLES = {
     "fails": "kind=status,arg=500",
     "fails every other call": "kind=status,arg=503,every=2",
@@ -40,7 +40,7 @@ _NEXT: Mapping[str, tuple[int, Mapping[str, str]]] = {
 
 
 def victims(services: Iterable[str]) -> list[Victim]:
-    """Each of these services as its callers find it, and its next calls and answer."""
+    """A victim for each service, and for its next calls and next response."""
     return [
         victim
         for service in services
@@ -69,13 +69,13 @@ def delay(world: World, service: str, late: float, seconds: float) -> None:
 
 
 def disturb(world: World, service: str, plan: str, seconds: float) -> None:
-    """The proxy does this with the calls to a service; where it met none, the scenario has proved nothing."""
+    """Applies the plan to the calls to a service. The scenario is not judged if no call was affected."""
     proxy = proxy_of(world.installation)
     fault = proxy.disturbance(service, plan, seconds)
 
     def look(_: Deadline) -> None:
         if all(call["fault"] != fault.id for call in proxy.calls(service)):
-            raise Unknown(f"nobody has called the {service} while its calls were disturbed")
+            raise Unknown(f"the {service} was not called while its calls were disturbed")
 
     def demand_met() -> None:
         world.eventually(look, anything(), _WRITTEN_S, "Calls must be disturbed", must_take_it=True)
@@ -86,7 +86,7 @@ def disturb(world: World, service: str, plan: str, seconds: float) -> None:
         return [f"the repaired {service} was still not called after {limit:g} s"] if alone else []
 
     ready = injector(world)
-    for earlier in [one for one in ready.open if one.fault.target == fault.target]:  # the proxy knows one plan for each
+    for earlier in [one for one in ready.open if one.fault.target == fault.target]:  # one plan per route
         ready.end(earlier)
     incident.let_happen(world, fault, aftermath=still_left_alone)
     world.register(f"see that calls to the {service} were disturbed", demand_met)

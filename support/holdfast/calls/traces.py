@@ -1,4 +1,4 @@
-"""Traces of requests: which services worked on one, and how long each of them took."""
+"""Checks distributed traces: every service that handled a request has a span."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ from holdfast.scenario.inspection_results import Answers
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
 
-# Seconds that a span may lie outside of the one that it belongs to: the clocks of machines differ, and a service may
-# note its end a moment after it has answered.
+# Seconds by which a span may exceed its parent: node clocks differ, and a service may end its span just after it
+# has responded.
 _APART_S = 0.05
 _ANSWER_S = 5.0  # seconds for one answer about a trace
 
@@ -28,7 +28,7 @@ class Span:
     """What one service did for a request, or a call that it made; times in seconds."""
 
     id: str
-    parent: str  # the span that it belongs to
+    parent: str  # ID of the parent span
     service: str
     name: str
     is_call: bool  # to another service
@@ -57,16 +57,16 @@ def read_spans(trace: Mapping[str, Any]) -> list[Span]:
 
 
 def _is_call(tags: Mapping[str, Any]) -> bool:
-    """A database is called, too, and writes no traces."""
+    """Whether it is a client span of a call to a service; databases write no spans of their own."""
     return tags.get("span.kind") == "client" and not any(key.startswith("db.") for key in tags)
 
 
 def find_spans(system: Installation, request: str, deadline: Deadline) -> list[Span]:
-    """The spans of a request of the suite's own. Raises Unknown when there is no trace of it, or nobody to ask."""
+    """The spans of one of holdfast's requests. Raises Unknown without a trace or a tracing backend."""
     if system.profile.traces is None:
-        raise Unknown("the profile names nobody who keeps traces")
+        raise Unknown("the profile names no tracing backend (key `traces`)")
     kept_at = httpx.URL(system.profile.traces.url)
-    if "." not in kept_at.host:  # a Service beside the system, while the observer has a namespace of its own
+    if "." not in kept_at.host:  # a short Service name, which does not resolve from the observer's namespace
         kept_at = kept_at.copy_with(host=f"{kept_at.host}.{system.namespace}")
     came = system.observer.ask_http(f"{kept_at}/api/traces/{trace_id(request)}", within=deadline.left(_ANSWER_S))
     found = (came.json() or {}).get("data")
@@ -85,23 +85,23 @@ def _missing(spans: Sequence[Span]) -> Iterator[str]:
     if len({span.service for span in spans}) == 1:
         yield f"only {spans[0].service} is in the trace"
     if len(first := [span for span in spans if span.parent not in known]) != 1:
-        yield f"the trace is torn: nothing says what these belong to: {', '.join(map(str, first))}"
+        yield f"the trace has no single root: these spans have no parent: {', '.join(map(str, first))}"
     for span in spans:
         if span.is_call and all(one.parent != span.id or one.service == span.service for one in spans):
-            yield f"nothing shows how long the service took that was called by {span}"
+            yield f"there is no span of the service that was called by {span}"
         whole = known.get(span.parent, span)
         if span.start < whole.start - _APART_S or span.start + span.seconds > whole.start + whole.seconds + _APART_S:
-            yield f"{span} was not under way within {whole}, to which it belongs"
+            yield f"{span} lies outside its parent span {whole}"
 
 
 def demand_traced(world: World, limit: float) -> None:
     """Raises Broken unless the traces of the latest requests show within `limit` s how long each service took."""
     requests = world.things.latest(Answers).ids
     if not requests:
-        raise Unknown("no request with an id was answered")
+        raise Unknown("no request with an ID was answered")
     for request in sorted(requests):
         look = partial(find_spans, world.installation, request)
         reason = f"The trace of a request does not show how long each service took ({request})"
         spans = world.eventually(look, show_each_service(), limit, reason)
         rows = [(span.service, span.name, f"{span.seconds * 1000:.1f} ms") for span in spans]
-        attach_table("How long each step took", ["service", "step", "time"], rows)
+        attach_table("Spans of the trace", ["service", "span", "time"], rows)

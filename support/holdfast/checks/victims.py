@@ -2,63 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from holdfast.autoscaler import sizes
-from holdfast.base.waiting import Unknown
 from holdfast.checks import cold_start, nodes
 from holdfast.checks.completeness import WEBSITE
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.victim import Loss as Loss
+from holdfast.scenario.victim import Trouble as Trouble
+from holdfast.scenario.victim import Victim as Victim
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import failures
 from holdfast.stores.redis import durability, roles
 from holdfast.stores.redis import failover as cache
 from holdfast.workloads import hung_instance, replacement, rollout
 
-Loss = Callable[[World], None]
-Trouble = Callable[[World, float], None]
-
 # The kinds of loss that the components know, by the words of the features. What crashes is started again in its place;
 # what is killed without warning is gone, and another one has to be made.
 CRASHES, REMOVED, SHUT_DOWN = "crashes", "is killed without warning", "is shut down"
 _STOPPED = "is stopped"
 _KINDS = {CRASHES: "killed", REMOVED: "deleted", SHUT_DOWN: "deleted gently"}
-
-
-@dataclass(frozen=True, slots=True)
-class Victim:
-    """Something that can be hit on purpose: what may happen to it at once, and what may last for some time."""
-
-    name: str
-    losses: Mapping[str, Loss] = field(default_factory=dict)
-    troubles: Mapping[str, Trouble] = field(default_factory=dict)
-
-    def lose(self, world: World, loss: str) -> None:
-        """Lets it happen once. Raises Unknown with what is possible when this is not."""
-        if why := self.impossible(loss=loss):
-            raise Unknown(why)
-        self.losses[loss](world)
-
-    def suffer(self, world: World, trouble: str, seconds: float) -> None:
-        """Lets it last for so long. Raises Unknown with what is possible when this is not."""
-        if why := self.impossible(trouble=trouble):
-            raise Unknown(why)
-        self.troubles[trouble](world, seconds)
-
-    def impossible(self, loss: str = "", trouble: str = "") -> str:
-        """Why this loss or trouble cannot happen to it; empty when it can."""
-        if loss and loss not in self.losses:
-            return self._possible(loss)
-        return self._possible(f"{trouble} for some time") if trouble and trouble not in self.troubles else ""
-
-    def fates(self) -> list[str]:
-        """Everything that can happen to it."""
-        return [*self.losses, *(f"{trouble} for ... seconds" for trouble in self.troubles)]
-
-    def _possible(self, refused: str) -> str:
-        return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
 
 
 def general(parts: Iterable[str]) -> list[Victim]:

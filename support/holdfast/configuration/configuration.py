@@ -1,4 +1,4 @@
-"""Settings and secrets as they are kept: all there, none of them a placeholder, no secret in the open."""
+"""Checks ConfigMaps and Secrets: every key is present, none is a placeholder, no secret is in a ConfigMap."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.installation import Installation
 
-# Words that stand where somebody meant to put a value later. Three x only on their own: random text has them, too.
+# Placeholder words. "xxx" counts only as a whole word, because random text can contain it.
 _DUMMY = re.compile(
     r"change.?me|secret|example|placeholder|dummy|replace.?(me|this)|your.?(password|key)"
     r"|(?:^|[^a-z0-9])(x{3,}|todo|tbd|fixme|password|none|null)(?:[^a-z0-9]|$)",
@@ -31,15 +31,15 @@ Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 
 @dataclass(frozen=True, slots=True)
 class KeptConfiguration(Agreement):
-    """What is kept, beside what must be. Never printed as a whole: it holds secrets."""
+    """The stored ConfigMaps and Secrets, compared with the profile. Never print it whole: it holds secrets."""
 
     broken: ClassVar[str] = "A setting or password that the system needs is missing or not real"
     profile: Profile
     settings: Kept = field(repr=False)
     secrets: Kept = field(repr=False)
-    required: frozenset[tuple[str, str]]  # secrets without which a new instance cannot start
-    effects: Mapping[str, str] = field(default_factory=dict)  # <secret>/<key> -> what its absence does to customers
-    lengths: Mapping[str, int] = field(default_factory=dict)  # <secret>/<key> -> characters that it has at least
+    required: frozenset[tuple[str, str]]  # secrets without which a new pod cannot start
+    effects: Mapping[str, str] = field(default_factory=dict)  # <secret>/<key> -> what its absence does to clients
+    lengths: Mapping[str, int] = field(default_factory=dict)  # <secret>/<key> -> minimum length
 
     def __str__(self) -> str:
         kinds = {"settings": self.settings, "passwords and keys": self.secrets}
@@ -117,12 +117,12 @@ def holds(text: str, hidden: str) -> bool:
 
 
 def encoded(text: str) -> str:
-    """A text as Kubernetes shows it in a Secret: readable for everybody, but at first sight."""
+    """Base64, as a Secret stores its values."""
     return base64.b64encode(text.encode()).decode()
 
 
 def read_configuration(system: Installation) -> KeptConfiguration:
-    """All settings of the namespace and the agreed secrets. Raises Unknown when nothing was agreed on."""
+    """All ConfigMaps of the namespace and the profile's Secrets. Raises Unknown when the profile names none."""
     agreed = system.profile.configuration
     if not agreed.settings or not agreed.secrets:
         raise Unknown("the profile names no settings and secrets that must be there (key `configuration`)")
@@ -132,13 +132,13 @@ def read_configuration(system: Installation) -> KeptConfiguration:
 
 
 def read_settings(system: Installation) -> Kept:
-    """Every setting of the namespace."""
+    """The data of every ConfigMap in the namespace."""
     found = system.cluster.list("configmaps", system.namespace)
     return {body["metadata"]["name"]: {**body.get("data", {}), **body.get("binaryData", {})} for body in found}
 
 
 def read_secrets(system: Installation) -> Kept:
-    """The agreed secrets; from here on they are blacked out wherever they might be shown."""
+    """The profile's Secrets; their values are registered for redaction."""
     found: dict[str, dict[str, str]] = {}
     for name in system.profile.configuration.secrets:
         try:
@@ -164,7 +164,7 @@ def _required(system: Installation) -> Iterator[tuple[str, str]]:
 
 
 def references(spec: Json) -> Mapping[str, Json]:
-    """Variables that come from a Secret, with where they come from."""
+    """The secretKeyRef of each environment variable that has one."""
     entries: Sequence[Json] = [entry for one in spec.get("containers", []) for entry in one.get("env", [])]
     return {
         entry["name"]: entry["valueFrom"]["secretKeyRef"]
@@ -174,11 +174,11 @@ def references(spec: Json) -> Mapping[str, Json]:
 
 
 def keeps_secrets_apart() -> ComplaintMatcher[KeptConfiguration]:
-    """Matches when no setting holds a secret. Raises Unknown when there is no secret to look for."""
+    """Matches when no ConfigMap holds a secret. Raises Unknown when there is no secret to look for."""
 
     def complaints(seen: KeptConfiguration) -> list[str]:
         if not values(seen.secrets):
             raise Unknown("there is no secret that could be looked for")
         return seen.in_the_open()
 
-    return without_complaints("no secret in any setting", complaints)
+    return without_complaints("no secret in any ConfigMap", complaints)

@@ -1,4 +1,4 @@
-"""What the running instances really work with, beside what is configured now."""
+"""Compares the environment of running pods with the current ConfigMaps and Secrets."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from holdfast.profiles import Profile
 from holdfast.profiles.model import Workload
 from holdfast.scenario.installation import Installation, Versions
 
-_ENVIRONMENT = ["cat", "/proc/1/environ"]  # of the container's first program, as it was started
+_ENVIRONMENT = ["cat", "/proc/1/environ"]  # the environment that PID 1 was started with
 _SECRET_NAME = re.compile(r"PASSWORD|SECRET|TOKEN|CREDENTIAL|(^|_)AUTH$|(^|_)KEY$")
 
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """One running instance: its manifest and the variables that its process was started with."""
+    """One running pod: its manifest and the variables that its process was started with."""
 
-    part: str  # the profile's word
+    part: str  # its entry in the profile
     name: str
     spec: Json = field(repr=False)
     environment: Mapping[str, str] = field(repr=False)
@@ -33,7 +33,7 @@ class Instance:
         return [entry for one in self.spec.get("containers", []) for entry in one.get("env", [])]
 
     def secrets_used(self) -> set[tuple[str, str]]:
-        """The secrets that it takes from where they are kept."""
+        """The Secret keys that it references or mounts."""
         return {(one["name"], one["key"]) for one in references(self.spec).values()} | self._mounted()
 
     def _mounted(self) -> set[tuple[str, str]]:
@@ -41,7 +41,7 @@ class Instance:
         return {(one["secretName"], item["key"]) for one in sources for item in one.get("items", [])}
 
     def settings_used(self) -> set[str]:
-        """The objects of settings that it takes anything from."""
+        """The ConfigMaps that it references or mounts."""
         containers, volumes = self.spec.get("containers", []), self.spec.get("volumes", [])
         whole = [source["configMapRef"]["name"] for source in self._sources() if "configMapRef" in source]
         single = [one["valueFrom"]["configMapKeyRef"]["name"] for one in self.entries() if _from_settings(one)]
@@ -52,7 +52,7 @@ class Instance:
         return [source for one in self.spec.get("containers", []) for source in one.get("envFrom", [])]
 
     def configured(self, settings: Kept) -> dict[str, str]:
-        """The variables that the settings, as they are kept now, would give a new instance."""
+        """The variables that a new pod would get from the current ConfigMaps."""
         found: dict[str, str] = {}
         for source in self._sources():
             if "configMapRef" in source:
@@ -70,7 +70,7 @@ def _from_settings(entry: Json) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class InUse:
-    """All running instances, with what is configured now."""
+    """All running pods, with what is configured now."""
 
     profile: Profile
     instances: Sequence[Instance]
@@ -79,11 +79,11 @@ class InUse:
     versions: Versions | None
 
     def __str__(self) -> str:
-        return f"{len(self.instances)} instances"
+        return f"{len(self.instances)} pods"
 
 
 def ask_instances(system: Installation) -> InUse:
-    """Every ready instance of every part. Raises Unknown when a part has none, or one cannot be asked."""
+    """Every ready pod of every workload. Raises Unknown when a workload has none, or one cannot be asked."""
     settings, secrets = read_settings(system), read_secrets(system)
     instances = [one for word, part in system.profile.entries.items() for one in _instances(system, word, part)]
     return InUse(system.profile, instances, settings, secrets, system.versions())
@@ -92,23 +92,23 @@ def ask_instances(system: Installation) -> InUse:
 def _instances(system: Installation, word: str, part: Workload) -> Iterator[Instance]:
     ready = [body for body in system.parts.bodies(word) if is_ready(body)]
     if not ready:
-        raise Unknown(f"no instance of {part.name} is ready to be asked")
+        raise Unknown(f"{part.name} has no ready pod")
     for body in ready:
         name = body["metadata"]["name"]
         told = system.cluster.exec(system.namespace, name, _ENVIRONMENT, container=part.container, within=10.0)
         if told.code or not told.stdout:
-            raise Unknown(f"{name} does not tell what it works with: {told.stderr[-200:]}")
+            raise Unknown(f"the environment of {name} cannot be read: {told.stderr[-200:]}")
         variables = [entry.partition("=") for entry in told.stdout.split("\0") if entry]
         yield Instance(word, name, body["spec"], {key: value for key, _, value in variables})
 
 
 def take_secrets_from_where_they_are_kept() -> ComplaintMatcher[InUse]:
-    """Matches when each instance refers to its secrets and works with their present values."""
+    """Matches when each pod refers to its secrets and works with their present values."""
 
     def complaints(seen: InUse) -> list[str]:
         return [*_unused(seen), *(text for one in seen.instances for text in _secrets_of(one, seen.secrets))]
 
-    return without_complaints("every instance with its secrets from where they are kept", complaints)
+    return without_complaints("every pod with the current values of its Secrets", complaints)
 
 
 def _unused(seen: InUse) -> Iterator[str]:
@@ -134,11 +134,11 @@ def _secrets_of(one: Instance, secrets: Kept) -> Iterator[str]:
 
 
 def work_with_present_settings() -> ComplaintMatcher[InUse]:
-    """Matches when each instance works with the settings as they are kept now, and all of them are used."""
+    """Matches when each pod runs with the current ConfigMap values, and every listed ConfigMap is used."""
 
     def complaints(seen: InUse) -> list[str]:
         used = {name for one in seen.instances for name in one.settings_used()}
-        found = [f"nobody uses {name}" for name in seen.profile.configuration.settings if name not in used]
+        found = [f"no pod uses {name}" for name in seen.profile.configuration.settings if name not in used]
         for one in seen.instances:
             for variable, value in one.configured(seen.settings).items():
                 given = one.environment.get(variable)
@@ -146,17 +146,17 @@ def work_with_present_settings() -> ComplaintMatcher[InUse]:
                     found.append(f"{one.name} works with {variable}={given}, configured is {value}")
         return found
 
-    return without_complaints("every instance with the settings as they are now", complaints)
+    return without_complaints("every pod with the current values of its ConfigMaps", complaints)
 
 
 def tell_the_configured_version() -> ComplaintMatcher[InUse]:
-    """Matches when every instance of the application tells the configured version."""
+    """Matches when every pod of the application tells the configured version."""
 
     def complaints(seen: InUse) -> list[str]:
         if not (seen.versions and seen.versions.told):
-            return ["no instance of the application tells a version"]
+            return ["no pod of the application reports a version"]
         delivered = seen.versions.delivered
         wrong = {name: told for name, told in seen.versions.told.items() if told != delivered}
-        return [f"{name} tells version {told}, configured is {delivered}" for name, told in wrong.items()]
+        return [f"{name} reports version {told}, configured is {delivered}" for name, told in wrong.items()]
 
-    return without_complaints("the configured version told by every instance", complaints)
+    return without_complaints("the configured version reported by every pod", complaints)

@@ -1,4 +1,4 @@
-"""A workload gets other settings, as its operator would give them, until the scenario ends."""
+"""Overrides a workload's environment variables until the scenario ends."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
 from holdfast.scenario.world import World
 from holdfast.workloads.rollout import look_at
 
-# Seconds after which the janitor takes the settings back, also when the suite has died: as long as any fault may last.
+# Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _TAKEN_BACK_S = 600.0
-_CALM_S = 1.0  # seconds for which all must be whole afterwards: nothing was lost, and each instance left in good order
-_ASKED = "holdfast.dev/settings"  # annotation by which instances are made anew even if each setting is as before
+_CALM_S = 1.0  # of steady state required afterwards; short, because every pod shut down gracefully
+_ASKED = "holdfast.dev/settings"  # annotation that forces new pods even if no value changes
 
 
 def change(world: World, part: str, settings: Mapping[str, str], what: str, *, at_once: bool = False) -> None:
-    """Every instance of a workload is replaced by one with these settings; returns when customers are served again.
+    """Rolls the workload out with these variables; returns when the system serves again.
 
-    They are set in the place of those that come from ConfigMaps. A second change takes the place of the first.
-    `at_once`: without waiting until the old instances are gone, for whoever asks the new ones at their own addresses.
+    They override values from ConfigMaps. A second change replaces the first.
+    `at_once`: do not wait for the old pods to go, for callers that address the new pods directly.
     """
     system, ready = world.installation, injector(world)
     entry = system.profile.entry(part)

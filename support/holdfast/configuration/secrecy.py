@@ -1,4 +1,4 @@
-"""Where no password and no key may be read, by the words of the features."""
+"""The places in which no password or key may be readable, keyed by the features' wording."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Websites in a namespace: what an Ingress leads to, or else each Service that speaks HTTP."""
+"""Discovers websites in a namespace: the backends of Ingresses, or else each HTTP Service."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast.profiles.model import Autoscaler
 
 _ENDANGERED = PromisesAtRisk(spare="WB-102, WB-103", readiness="WB-104, WB-105", budget="WB-108", machines="WB-106")
 _ANY_PAGE = "add `contains`, or any page counts, even an empty one"
-_HTTP_PORTS = (80, 3000, 8000, 8080)  # on which programs speak HTTP that say nothing of it
+_HTTP_PORTS = (80, 3000, 8000, 8080)  # assumed to be HTTP when the port has no name or appProtocol
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +32,7 @@ class _Site:
 
 
 def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
-    """Each website, and then all workloads, for they are the system behind; nothing where there is no website."""
+    """Each website, then all workloads as the system behind it; nothing when there is no website."""
     sites: dict[str, _Site] = {}
     for site in list(_public(around)) or list(_inside(workloads)):  # several Ingresses may share one name
         known = sites.get(site.name)
@@ -56,7 +56,7 @@ def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found
 
 
 def _public(around: Namespace) -> Iterator[_Site]:
-    """What customers reach by a name of its own."""
+    """Websites that an Ingress exposes."""
     services = {service["metadata"]["name"]: service for service in around.all("services")}
     for ingress in around.all("ingresses"):
         spec, status = ingress["spec"], ingress.get("status", {}).get("loadBalancer", {}).get("ingress") or [{}]
@@ -74,7 +74,7 @@ def _public(around: Namespace) -> Iterator[_Site]:
             entry = {"url": f"{'https' if host in secured else 'http'}://{host}"}
             if host and "*" not in host and (address or around.entrance):
                 yield _Site(host, {**entry, **({"address": address} if address else {})}, behind, risks=risks)
-            else:  # nobody tells where that name leads: the Service can be asked at least
+            else:  # the host's address is unknown, so fall back to the Service
                 comment = (
                     f"customers come through the Ingress {ingress['metadata']['name']}: put in its url and address"
                 )
@@ -82,7 +82,7 @@ def _public(around: Namespace) -> Iterator[_Site]:
 
 
 def _inside(workloads: Sequence[Workload]) -> Iterator[_Site]:
-    """What other programs reach."""
+    """Websites that only a Service exposes."""
     for one in workloads:
         spoken = [
             (service, port)
@@ -107,9 +107,9 @@ def _port(service: Json, wanted: Json) -> Json:
 
 
 def _target(one: Workload, port: Json) -> int:
-    """The port on which an instance listens for what comes through this port of a Service."""
+    """The container port behind this Service port."""
     named: dict[str, int] = {
-        entry.get("name", ""): entry["containerPort"] for part in _parts(one) for entry in part.get("ports", [])
+        entry.get("name", ""): entry["containerPort"] for part in one.containers for entry in part.get("ports", [])
     }
     target = port.get("targetPort") or port["port"]
     return named.get(target, int(port["port"])) if isinstance(target, str) else int(target)
@@ -120,14 +120,10 @@ def _speaks_http(one: Workload, port: Json) -> bool:
     return said.startswith("http") or port["port"] in _HTTP_PORTS or bool(_health(one, _target(one, port)))
 
 
-def _parts(one: Workload) -> Sequence[Json]:
-    return list(one.template["containers"])
-
-
 def _health(one: Workload, port: int) -> str:
-    """The page that Kubernetes asks whether an instance serves, when it is on this port."""
+    """The path of the readiness or liveness probe on this port, if any."""
     for kind in ("readinessProbe", "livenessProbe"):
-        for part in _parts(one):
+        for part in one.containers:
             asked = part.get(kind, {}).get("httpGet") or {}
             if asked and port == _target(one, {"port": 0, "targetPort": asked["port"]}):
                 return str(asked.get("path", "/"))
@@ -135,8 +131,8 @@ def _health(one: Workload, port: int) -> str:
 
 
 def _workload(one: Workload, port: int | None) -> Found:
-    """A workload; what it risks is told of one that customers reach, at this port."""
-    container = next((part for part in _parts(one) if port in _ports(part)), _parts(one)[0])
+    """Describes a workload; risks are reported only if it serves a website, at `port`."""
+    container = next((part for part in one.containers if port in _ports(part)), one.containers[0])
     listens = port or next(iter(_ports(container)), 0)
     entry = one.entry(container)
     entry |= one.reached(listens) | {
@@ -147,15 +143,15 @@ def _workload(one: Workload, port: int | None) -> Found:
     if port:
         risks = [*one.risks(container, _ENDANGERED), *risks]
         risks += [
-            f"the Service {service['metadata']['name']} also leads to pod {pod}, which is no instance (WB-101)"
+            f"the Service {service['metadata']['name']} also leads to pod {pod}, which is no replica (WB-101)"
             for service in one.balanced
             for pod in one.strangers(service)
         ]
         if "tcpSocket" in container.get("readinessProbe", {}):
-            risks.append("the readiness check only opens a connection: an instance that hangs passes it (WB-105)")
+            risks.append("the readiness probe is a tcpSocket: a hung pod passes it (WB-105)")
         if one.kind == "Deployment" and (gap := gap_in_rollout(one.body)):
-            risks.append(f"a release stops every instance before it starts new ones: {gap} (WB-104)")
-    what = f"a program with {one.size} instance{'s' if one.size > 1 else ''}"
+            risks.append(f"a rollout stops every pod before it starts new ones: {gap} (WB-104)")
+    what = f"a workload with {one.size} replica{'s' if one.size > 1 else ''}"
     return Found("workloads", one.name, what, entry, risks if port else [], comments=comments)
 
 
@@ -164,7 +160,7 @@ def _ports(container: Json) -> Sequence[int]:
 
 
 def _autoscaler(one: Workload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
-    """What decides the number of instances, as a profile says it, what to know of it, and whether it is blind."""
+    """The workload's HPA as profile keys, comments on them, and the risk of missing metrics."""
     for body in one.around.all("horizontalpodautoscalers"):
         spec, aim = body["spec"], body["spec"]["scaleTargetRef"]
         if (aim["kind"], aim["name"]) != (one.kind, one.name):
@@ -183,14 +179,14 @@ def _autoscaler(one: Workload) -> tuple[dict[str, Any], Mapping[str, str], Seque
             "memory_average": wanted.get("memory", {}).get("averageValue"),
         }
         blind = [
-            f"the autoscaler {name} has no figures (WB-109)"
+            f"the HPA {name} has no metrics (WB-109)"
             for state in body.get("status", {}).get("conditions", [])
             if state["status"] == "False" and str(state.get("reason")).startswith("FailedGet")
         ]
         known = {key: value for key, value in found.items() if value is not None}
         try:
             Autoscaler.model_validate(known)
-        except ValidationError:  # the model wants figures that this one does not look at
-            return {"replicas": {"at_least": least}}, {"replicas": f"the autoscaler {name} decides it"}, blind
+        except ValidationError:  # the profile needs targets that this HPA does not use
+            return {"replicas": {"at_least": least}}, {"replicas": f"the HPA {name} decides it"}, blind
         return {"autoscaler": known}, {}, blind
     return {}, {}, []

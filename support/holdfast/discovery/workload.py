@@ -1,4 +1,4 @@
-"""A workload with everything in its namespace that concerns it, and the risks that any kind of workload can have."""
+"""A workload with its related objects in the namespace, and the risks common to all workloads."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ from holdfast.kube.workloads import is_finished
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
 _OWNERS = {"Deployment": "ReplicaSet"}  # of the pods, where it is not the workload itself
 _KEEPERS = {_OWNERS.get(kind, kind) for kind in _KINDS.values()}
-# Programs that go with a store and are none, although they are called after it or listen on its port.
+# Companion programs that may be named after a store or listen on its port, but are not one.
 _HELPERS = re.compile(r"exporter|bouncer|pgpool|proxy|admin|operator|backup|insight|commander|postgrest")
-COPYING = ("replica", "slave")  # values of labels and settings that tell who follows
-_LASTING = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive an instance
+COPYING = ("replica", "slave")  # label and variable values that mark a replica
+_LASTING = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,11 +30,11 @@ class Found:
 
     section: str  # of the profile; empty: it cannot be described there
     name: str
-    what: str  # follows "is"
+    what: str  # completes "<name> is ..."
     entry: Mapping[str, Any]
     risks: Sequence[str] = ()  # each with the promises that it endangers
-    unseen: Sequence[str] = ()  # what only a run, or somebody with a password, can tell
-    comments: Mapping[str, str] = field(default_factory=dict)  # key of the entry -> what to know of it
+    unseen: Sequence[str] = ()  # what cannot be checked without a run or a password
+    comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,36 +58,39 @@ class Workload:
 
     @property
     def name(self) -> str:
-        """Its name."""
         return str(self.body["metadata"]["name"])
 
     @property
     def asleep(self) -> bool:
-        """Whether it was switched off by the suite itself, which will wake it for a run."""
+        """Whether holdfast has scaled it to zero, and will scale it up for a run."""
         return AWAKE_SIZE in (self.body["metadata"].get("annotations") or {})
 
     @property
     def size(self) -> int:
-        """How many instances it is set to; those that it has when it is awake."""
+        """Its desired replicas; the original count if holdfast has scaled it to zero."""
         awake = (self.body["metadata"].get("annotations") or {}).get(AWAKE_SIZE)
         everywhere = self.body.get("status", {}).get("desiredNumberScheduled", 1)  # of a DaemonSet
         return int(awake or self.body["spec"].get("replicas", everywhere))
 
     @property
     def template(self) -> Json:
-        """What its instances are made from."""
+        """The spec of its pod template."""
         spec: Json = self.body["spec"]["template"]["spec"]
         return spec
 
     @property
+    def containers(self) -> Sequence[Json]:
+        return list(self.template["containers"])
+
+    @property
     def labels(self) -> Mapping[str, str]:
-        """The labels with which its instances begin."""
+        """The labels of its pod template."""
         found: Mapping[str, str] = self.body["spec"]["template"].get("metadata", {}).get("labels") or {}
         return found
 
     @cached_property
     def pods(self) -> Sequence[Json]:
-        """Its living instances; those on their way out are none."""
+        """Its pods, except finished and terminating ones."""
         owner, selector = _OWNERS.get(self.kind, self.kind), self.body["spec"]["selector"]
         return [
             pod
@@ -100,7 +103,7 @@ class Workload:
 
     @cached_property
     def services(self) -> Sequence[Json]:
-        """The Services that lead to all of its instances, or to those of one role, which a label tells as they run."""
+        """The Services that select its pods, ignoring role labels, which are set at run time."""
         found = []
         for service in self.around.all("services"):
             selector = service["spec"].get("selector") or {}
@@ -111,22 +114,22 @@ class Workload:
 
     @property
     def balanced(self) -> Sequence[Json]:
-        """Those Services that have an address of their own; the first one if none has."""
+        """Its Services with a cluster IP; the first headless one if there is none."""
         return [one for one in self.services if one["spec"].get("clusterIP") != "None"] or self.services[:1]
 
     def entry(self, container: Json, usual_port: int = 0) -> dict[str, Any]:
-        """How a profile finds it, and this container in it, which listens on the usual port or on another one."""
+        """The profile keys that identify it and this container; the port only if it is not the usual one."""
         found: dict[str, Any] = {self.kind.lower(): self.name}
         if self.size != 1:
             found["replicas"] = self.size
-        if container["name"] != self.template["containers"][0]["name"]:
+        if container["name"] != self.containers[0]["name"]:
             found["container"] = container["name"]
         if usual_port and (port := port_of(container, usual_port)) != usual_port:
             found["port"] = port
         return found
 
     def reached(self, port: int, services: Sequence[Json] | None = None) -> dict[str, Any]:
-        """These Services, else all with an address of their own, as a profile names them: with ports that differ."""
+        """The profile's `service` key for these Services (default: `balanced`), with ports that differ from `port`."""
         told = []
         for service in self.balanced if services is None else services:
             ports = [int(one["port"]) for one in service["spec"].get("ports", [])]
@@ -140,7 +143,7 @@ class Workload:
         What is looked at is the name of the image, that of the container, and its command. One that listens on the
         `other` port is something else, whatever it is called.
         """
-        for container in self.template["containers"]:
+        for container in self.containers:
             image = str(container.get("image", "")).rpartition("/")[2].partition("@")[0].partition(":")[0]
             words = " ".join([image, container["name"], *container.get("command", []), *container.get("args", [])])
             ports = [one["containerPort"] for one in container.get("ports", [])]
@@ -150,7 +153,7 @@ class Workload:
         return None
 
     def only_copies(self, container: Json) -> bool:
-        """Whether it says of itself that it follows another workload, as those of some Helm charts do."""
+        """Whether it is configured as a replica of another workload, as in some Helm charts."""
         modes = [value for name, value in self.settings(container).items() if name.endswith("REPLICATION_MODE")]
         return any(mode in COPYING for mode in modes)
 
@@ -183,26 +186,26 @@ class Workload:
         return "", ""
 
     def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[str]:
-        """What it lacks that keeps a service up when instances, machines or releases go."""
+        """What it lacks to stay available through pod loss, node loss and rollouts."""
         if self.size == 1:
-            yield f"there is only one instance, and nobody takes over from it ({endangered.spare})"
+            yield f"there is only one replica, so nothing can take over ({endangered.spare})"
         if "readinessProbe" not in container:
-            yield f"no readiness check: instances get requests before they can answer ({endangered.readiness})"
+            yield f"no readiness probe: pods get requests before they can answer ({endangered.readiness})"
         if self.size > 1:
             yield from (f"{text} ({endangered.budget})" for text in self._maintenance())
             yield from self.crowded(self.size - 1, endangered.machines)
         if endangered.volume and not self._keeps(container):
-            yield f"the data is not on a volume: it is gone with the instance ({endangered.volume})"
+            yield f"the data is not on a volume: it is gone with the pod ({endangered.volume})"
 
     def crowded(self, bearable: int, endangered: str) -> Iterator[str]:
-        """Whether one machine carries more instances than may be lost at once."""
+        """Whether one node carries more pods than may be lost at once."""
         for machine, number in Counter(pod["spec"].get("nodeName", "") for pod in self.pods).most_common(1):
             if machine and number > bearable:
                 all_of = "all" if number == self.size else f"{number} of"
-                yield f"{all_of} {self.size} instances are on the machine {machine}, and go with it ({endangered})"
+                yield f"{all_of} {self.size} pods are on the node {machine}, and go with it ({endangered})"
 
     def strangers(self, service: Json) -> list[str]:
-        """Living pods of no workload, such as those of a job, with the labels by which its Service finds instances."""
+        """Running pods outside any workload, such as a Job's, that the Service also selects."""
         return [
             pod["metadata"]["name"]
             for pod in self.around.all("pods")
@@ -212,7 +215,7 @@ class Workload:
         ]
 
     def volume(self, container: Json) -> dict[str, Any]:
-        """The volume of each instance, as a profile says it; empty when the workload makes none for them."""
+        """The volume of each pod, as a profile says it; empty when the workload makes none for them."""
         paths = {one["name"]: one["mountPath"] for one in container.get("volumeMounts", [])}
         for claim in self.body["spec"].get("volumeClaimTemplates", []):
             name, size = claim["metadata"]["name"], claim["spec"]["resources"]["requests"]["storage"]
@@ -235,7 +238,7 @@ class Workload:
         return ""
 
     def _maintenance(self) -> Iterator[str]:
-        """Whether maintenance may take all instances at once, or none ever."""
+        """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
         budgets = {
             one["metadata"]["name"]: one["spec"]
@@ -243,15 +246,15 @@ class Workload:
             if any(selects(one["spec"].get("selector") or {}, labels) for labels in known)
         }
         if not budgets:
-            yield "no disruption budget: maintenance may stop all instances at once"
+            yield "no PodDisruptionBudget: a drain may evict all pods at once"
         for name, spec in budgets.items():
             least = spec.get("minAvailable", 0)
             keeps_all = least == "100%" or (isinstance(least, int) and least >= self.size)
             if keeps_all or spec.get("maxUnavailable") in (0, "0%"):
-                yield f"the disruption budget {name} gives up no instance: no machine that has one can be drained"
+                yield f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
 
     def _keeps(self, container: Json) -> bool:
-        """Whether anything that the container mounts outlives its instance."""
+        """Whether anything that the container mounts outlives its pod."""
         mounted = {one["name"] for one in container.get("volumeMounts", [])}
         claimed = {one["metadata"]["name"] for one in self.body["spec"].get("volumeClaimTemplates", [])}
         lasting = {one["name"] for one in self.template.get("volumes", []) if any(kind in one for kind in _LASTING)}
@@ -259,7 +262,7 @@ class Workload:
 
 
 def workloads(around: Namespace) -> list[Workload]:
-    """Everything that has instances there, but for what is switched off."""
+    """Every workload in the namespace with at least one replica."""
     found = [Workload(around, kind, body) for plural, kind in _KINDS.items() for body in around.all(plural)]
     return [one for one in found if one.size]
 
@@ -271,5 +274,5 @@ def port_of(container: Json, usual: int) -> int:
 
 
 def is_role(label: str) -> bool:
-    """Whether a label tells who leads: managers set it while the instances run."""
+    """Whether it is a role label, which a store's manager sets at run time."""
     return label.lower().endswith("role")

@@ -1,4 +1,4 @@
-"""What the shop needs at its largest size with one replacement of every part in progress, line by line."""
+"""Computes the quota that a system needs at maxReplicas with every workload mid-rollout."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from holdfast.quota.quota import Amounts, ResourceQuota, amounts, read_quota
 from holdfast.scenario.installation import Installation
 
 _PERCENT = 100
-# The usual share of further instances while a part is replaced, when a manifest does not say.
+# Kubernetes' default maxSurge.
 _USUAL_SURGE = "25%"
 _COMPUTED = ("pods", "count/pods", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory", "cpu", "memory")
 
 
 @dataclass(frozen=True, slots=True)
 class Demand:
-    """One part: how many instances at most, and what each takes."""
+    """One workload's largest number of pods, and the resources of each."""
 
     name: str
     instances: int
@@ -32,7 +32,7 @@ class Demand:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """One line of the budget beside the need."""
+    """One resource of the ResourceQuota: the need and the hard limit."""
 
     name: str
     need: Decimal
@@ -40,7 +40,7 @@ class Line:
 
     @property
     def left(self) -> Decimal:
-        """What is left, in percent of the budget; below zero when it does not fit."""
+        """What is left, in percent of the quota; below zero when it does not fit."""
         return (self.hard - self.need) * _PERCENT / self.hard if self.hard else Decimal(-_PERCENT)
 
     def __str__(self) -> str:
@@ -49,7 +49,7 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class ResourceNeed:
-    """Every line."""
+    """The need for every resource of the ResourceQuota."""
 
     lines: Sequence[Line]
 
@@ -62,18 +62,21 @@ def add_up(system: Installation) -> ResourceNeed:
     quota, scalers = read_quota(system), _largest(system)
     demands = [
         *(_deployment(body, scalers, quota) for body in system.cluster.list("deployments", system.namespace)),
-        *(_plain(body, quota) for body in system.cluster.list("statefulsets", system.namespace)),
-        *(_job(body, quota) for body in _one_run_each(system.cluster.list("jobs", system.namespace))),
-        *(_stranger(body, quota) for body in system.cluster.list("pods", system.namespace) if _is_stranger(body)),
+        *(_workload(body, "replicas", quota) for body in system.cluster.list("statefulsets", system.namespace)),
+        *(
+            _workload(body, "parallelism", quota)
+            for body in _one_run_each(system.cluster.list("jobs", system.namespace))
+        ),
+        *(_bare_pod(body, quota) for body in system.cluster.list("pods", system.namespace) if _is_bare(body)),
     ]
     missing = {part.name for part in system.profile.entries.values()} - {demand.name for demand in demands}
     if missing:
-        raise Unknown(f"the need of {', '.join(sorted(missing))} is not known: there is no such part")
+        raise Unknown(f"the need of {', '.join(sorted(missing))} is not known: there is no such workload")
     return ResourceNeed(lines_of(demands, quota))
 
 
 def lines_of(demands: Sequence[Demand], quota: ResourceQuota) -> list[Line]:
-    """Every line of the budget; what is not computed from sizes is what is used now."""
+    """One line per quota resource; those not computed from pod specs take their current usage."""
     need: Counter[str] = Counter()
     for demand in demands:
         need["pods"] += demand.instances
@@ -91,7 +94,7 @@ def _plain_name(line: str) -> str:
 
 
 def _largest(system: Installation) -> Mapping[str, int]:
-    """The largest size of each workload that an autoscaler steers: what it may make of it, or what was agreed."""
+    """The largest replica count of each autoscaled workload: maxReplicas, or the profile's maximum if higher."""
     found = system.cluster.list("horizontalpodautoscalers", system.namespace)
     sizes = {body["spec"]["scaleTargetRef"]["name"]: int(body["spec"]["maxReplicas"]) for body in found}
     agreed = system.profile.autoscaler
@@ -109,38 +112,33 @@ def _deployment(body: Json, scalers: Mapping[str, int], quota: ResourceQuota) ->
 
 
 def surge(strategy: Json, size: int) -> int:
-    """Further instances while a part of this size is replaced."""
+    """Extra pods during a rollout of `size` replicas."""
     if strategy.get("type") == "Recreate":
         return 0
     told = str(strategy.get("rollingUpdate", {}).get("maxSurge", _USUAL_SURGE))
     return math.ceil(size * int(told.removesuffix("%")) / _PERCENT) if told.endswith("%") else int(told)
 
 
-def _plain(body: Json, quota: ResourceQuota) -> Demand:
+def _workload(body: Json, count: str, quota: ResourceQuota) -> Demand:
     spec = body["spec"]
-    return Demand(body["metadata"]["name"], int(spec.get("replicas", 1)), each_of(spec["template"]["spec"], quota))
+    return Demand(body["metadata"]["name"], int(spec.get(count, 1)), each_of(spec["template"]["spec"], quota))
 
 
 def _one_run_each(jobs: Sequence[Json]) -> Collection[Json]:
-    """Work that will be done again, but a CronJob's once only: its earlier runs are kept, and take nothing any more."""
+    """Jobs that may run again; one per CronJob, whose finished runs are kept but use no quota."""
     return {min(names_of_owners(one, "CronJob"), default=one["metadata"]["name"]): one for one in jobs}.values()
 
 
-def _job(body: Json, quota: ResourceQuota) -> Demand:
-    spec = body["spec"]
-    return Demand(body["metadata"]["name"], int(spec.get("parallelism", 1)), each_of(spec["template"]["spec"], quota))
-
-
-def _is_stranger(body: Json) -> bool:
+def _is_bare(body: Json) -> bool:
     return not is_finished(body) and not body["metadata"].get("ownerReferences")
 
 
-def _stranger(body: Json, quota: ResourceQuota) -> Demand:
+def _bare_pod(body: Json, quota: ResourceQuota) -> Demand:
     return Demand(body["metadata"]["name"], 1, each_of(body["spec"], quota))
 
 
 def each_of(spec: Json, quota: ResourceQuota) -> Amounts:
-    """What one instance takes: the sum of its containers or its largest first step, with the usual sizes filled in."""
+    """A pod's requests and limits: the sum of its containers or its largest init container, with defaults applied."""
     found: dict[str, Decimal] = {}
     usual = {"requests": quota.sizes("defaultRequest"), "limits": quota.sizes("default")}
     for kind in ("requests", "limits"):
@@ -155,19 +153,19 @@ def each_of(spec: Json, quota: ResourceQuota) -> Amounts:
 def _sizes(container: Json, kind: str, usual: Mapping[str, Amounts]) -> Amounts:
     given = container.get("resources", {})
     own = amounts(given.get(kind))
-    # What asks for nothing but has a limit is given its limit.
+    # A container with a limit and no request gets the limit as its request.
     implied = amounts(given.get("limits")) if kind == "requests" else {}
     return {**usual[kind], **implied, **own}
 
 
 def leaves(percent: Decimal) -> ComplaintMatcher[ResourceNeed]:
-    """Matches when so much of every line of the budget is left."""
+    """Matches when at least `percent` of every quota resource is left."""
 
     def complaints(need: ResourceNeed) -> list[str]:
         if not need.lines:
-            return ["there is no budget at all"]
+            return ["there is no ResourceQuota"]
         found = [str(line) for line in need.lines if line.left < percent]
         pods = [line for line in need.lines if line.name in ("pods", "count/pods") and line.left < 0]
         return [f"quota forbids further pods: {line}" for line in pods] + found
 
-    return without_complaints(f"at least {percent:g} % of every line left", complaints)
+    return without_complaints(f"at least {percent:g} % of every quota resource left", complaints)

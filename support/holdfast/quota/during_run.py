@@ -1,4 +1,4 @@
-"""What the system uses while it is tested, as the cluster's own figures tell it: looked at from beside the run."""
+"""Samples the system's CPU and memory usage from the metrics API in the background of a run."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ from holdfast.profiles import Profile
 from holdfast.quota.usage import figure_of
 from holdfast.report.metrics import Use, Used
 
-_EVERY_S = 15.0  # seconds in which a cluster measures once: whoever looks more often sees the same again
-_LAST_S = 5.0  # seconds for a look under way when the run ends
+_EVERY_S = 15.0  # the usual metrics resolution: faster polling repeats samples
+_LAST_S = 5.0  # for a poll in progress when the run ends
 _WHOLE, _REST = "altogether", "everything else"
 
-Look = Mapping[str, tuple[float, float]]  # part -> processor cores and bytes of memory at one moment
+Look = Mapping[str, tuple[float, float]]  # part -> CPU cores and bytes of memory at one moment
 
 
 @contextmanager
 def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> Iterator[None]:
-    """Looks again and again while the block runs, and leaves what was seen in the folder of the run.
+    """Samples while the block runs, and writes the result to the run's folder.
 
-    Never raises for a cluster that tells nothing: the reason is left in the place of the figures.
+    Never raises when there are no metrics: the reason is written instead.
     """
     looks: list[Look] = []
     missing = ["the cluster has told nothing of any instance"]
@@ -53,7 +53,7 @@ def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mappin
 
 
 def _look(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
-    """The use of each part, and of everything in the namespaces of these platforms."""
+    """The usage of each workload, and the total of the profiles' namespaces."""
     found: dict[str, list[tuple[Decimal, Decimal]]] = {}
     for profile in profiles.values():
         for body in cluster.list("podmetrics", profile.cluster.namespace):
@@ -66,7 +66,7 @@ def _look(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
 
 
 def _part(pod: str, profile: Profile) -> str:
-    """What the profile calls the workload of an instance, whose name begins with that of the workload."""
+    """The profile's name for a pod's workload, found by the prefix of the pod's name."""
     own = {part.name: name for name, part in profile.entries.items() if pod.startswith(f"{part.name}-")}
     return own[max(own, key=len)] if own else _REST
 

@@ -1,4 +1,4 @@
-"""The resource quota: its figures, whether they are enforced, and whether growth fits into them."""
+"""Checks ResourceQuotas and LimitRanges: their values, their enforcement, and the room to scale up."""
 
 from __future__ import annotations
 
@@ -22,30 +22,29 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.refusals import TOO_MUCH, Forbidden, Reason
 from holdfast.scenario.world import World
 
-_MEASURES = ("cpu", "memory")
-_PODS = ("pods", "count/pods")  # the lines of a budget that count instances
-_TOO_MUCH = Decimal("1.1")  # of the largest size: clearly above it
+_PODS = ("pods", "count/pods")  # quota resources that count pods
+_TOO_MUCH = Decimal("1.1")  # times the LimitRange maximum: clearly above it
 _RUN, _NEWCOMER = "holdfast.dev/run", "holdfast.dev/newcomer"
-# No machine carries this label: what is let in is seen by admission control, but never started.
+# No node has this label: an admitted pod passes admission control but is never scheduled.
 _NOWHERE = {"holdfast.dev/nowhere": "true"}
 
 Amounts = Mapping[str, Decimal]
 
 
 def amount(text: object) -> Decimal:
-    """A figure of Kubernetes, such as 200m or 1Gi, as a number."""
+    """Parses a Kubernetes quantity such as 200m or 1Gi."""
     parse: Callable[[object], Decimal] = parse_quantity  # untyped in its package
     return parse(text)
 
 
 def amounts(figures: Mapping[str, object] | None) -> dict[str, Decimal]:
-    """Figures by name as numbers."""
+    """Parses a mapping of quantities."""
     return {name: amount(text) for name, text in (figures or {}).items()}
 
 
 @dataclass(frozen=True, slots=True)
 class ResourceQuota(Agreement):
-    """What the cluster enforces, beside what was agreed."""
+    """The namespace's ResourceQuotas and LimitRanges, compared with the profile."""
 
     broken: ClassVar[str] = "The system's share of the machines is not the agreed one"
     quotas: Sequence[Json]
@@ -54,12 +53,12 @@ class ResourceQuota(Agreement):
 
     @property
     def _for_everybody(self) -> list[Json]:
-        """Those that count every instance, not only some of them, such as those that ask for nothing."""
+        """The quotas without scopes, which count every pod."""
         return [quota for quota in self.quotas if not _scopes(quota)]
 
     @property
     def hard(self) -> dict[str, Decimal]:
-        """Each line of the budget; where several quotas name it, the tightest counts."""
+        """The hard limit of each resource; the tightest where several quotas set it."""
         found: dict[str, Decimal] = {}
         for quota in self._for_everybody:
             for line, figure in amounts(quota["spec"].get("hard")).items():
@@ -68,18 +67,18 @@ class ResourceQuota(Agreement):
 
     @property
     def used(self) -> dict[str, Decimal]:
-        """What is used of each line now, as the cluster counts it."""
+        """The current usage of each resource, from the quotas' status."""
         return {line: figure for quota in self._for_everybody for line, figure in _status(quota, "used").items()}
 
     def sizes(self, name: str) -> dict[str, Decimal]:
-        """One row of the sizes of a single container: max, default or defaultRequest."""
+        """One field of the LimitRanges for containers: max, default or defaultRequest."""
         return {measure: figure for row in self._rows() for measure, figure in amounts(row.get(name)).items()}
 
     def _rows(self) -> list[Json]:
         return [row for body in self.ranges for row in body["spec"]["limits"] if row["type"] == "Container"]
 
     def contradictions(self) -> list[str]:
-        """ContainerSizes of a single instance that two rules give differently: the cluster enforces both."""
+        """Container limits that two LimitRanges set differently: the cluster enforces both."""
         found = []
         for name in ("max", "default", "defaultRequest"):
             told = [pair for row in self._rows() for pair in amounts(row.get(name)).items()]
@@ -87,33 +86,35 @@ class ResourceQuota(Agreement):
                 figures = sorted({figure for other, figure in told if other == measure})
                 if len(figures) > 1:
                     both = " and ".join(map(_shown, figures))
-                    found.append(f"the {name} of a single instance has {measure} {both} in different rules")
+                    found.append(f"the {name} of a container has {measure} {both} in different LimitRanges")
         return found
 
     def further_rules(self) -> list[str]:
-        """Rules about sizes, or about some instances only, that nobody has agreed on."""
+        """LimitRange items and scoped quotas that the profile does not list."""
         rows = [row for body in self.ranges for row in body["spec"]["limits"]]
         agreed = {"type", "max", "default", "defaultRequest"}
         kinds = [f"a rule for every {row['type']}" for row in rows if row["type"] != "Container"]
-        kinds += [f"a budget of its own for {' and '.join(_scopes(quota))}" for quota in self.quotas if _scopes(quota)]
+        kinds += [
+            f"a scoped ResourceQuota for {' and '.join(_scopes(quota))}" for quota in self.quotas if _scopes(quota)
+        ]
         return kinds + [f"a rule about {name}" for row in rows for name in sorted(set(row) - agreed) if row[name]]
 
     def differences(self) -> Sequence[str]:
-        """See Agreement: figures that are not exactly the agreed ones, both ways, or not in force."""
+        """See Agreement: values that differ from the profile either way, or are not enforced."""
         if not self._for_everybody:
-            return ["there is no budget at all"]
-        found = _differences("the budget", self.hard, amounts(self.profile.quota))
+            return ["there is no ResourceQuota"]
+        found = _differences("the quota", self.hard, amounts(self.profile.quota))
         names = " and ".join(quota["metadata"]["name"] for quota in self._for_everybody)
-        found += [f"the budget is set by the ResourceQuota {names}"] if found else []
+        found += [f"the quota is set by the ResourceQuota {names}"] if found else []
         agreed = agreed_sizes(self.profile)
         rows = {"max": agreed.max, "default": agreed.default, "defaultRequest": agreed.default_request}
         for name, figures in rows.items():
-            found += _differences(f"the {name} of a single instance", self.sizes(name), amounts(figures))
+            found += _differences(f"the {name} of a container", self.sizes(name), amounts(figures))
         found += self.contradictions()
         found += [f"{rule} was not agreed" for rule in self.further_rules()]
         for quota in self.quotas:
             if _status(quota, "hard") != amounts(quota["spec"].get("hard")):
-                found.append(f"{quota['metadata']['name']} is not in force: the cluster has not taken it up")
+                found.append(f"{quota['metadata']['name']} is not in force: its status differs from its spec")
         return found
 
     def __str__(self) -> str:
@@ -121,7 +122,7 @@ class ResourceQuota(Agreement):
 
 
 def _scopes(quota: Json) -> list[str]:
-    """The kinds of instances that a quota counts, in the cluster's words; none when it counts all."""
+    """A quota's scopes; empty when it counts all pods."""
     terms = quota["spec"].get("scopeSelector", {}).get("matchExpressions", [])
     return [*quota["spec"].get("scopes", []), *(str(term["scopeName"]) for term in terms)]
 
@@ -143,39 +144,39 @@ def _shown(figure: Decimal | None) -> str:
 
 
 def agreed_sizes(profile: Profile) -> ContainerSizes:
-    """The sizes of a single instance. Raises Unknown when the profile agrees on none."""
+    """The profile's container sizes. Raises Unknown when it has none."""
     if profile.container_sizes is None:
-        raise Unknown("the profile agrees on no sizes of a single instance (key `sizes`)")
+        raise Unknown("the profile has no container sizes (key `sizes`)")
     return profile.container_sizes
 
 
 def forbids_pods(quota: ResourceQuota, more: int) -> list[str]:
-    """Why so many further pods would not be let in beside those of now; their sizes are not looked at."""
+    """Why the quota's pod count would not admit `more` pods; their resources are not considered."""
     lines = [(quota.hard[line], quota.used.get(line, Decimal(0))) for line in _PODS if line in quota.hard]
     short = [(hard, used) for hard, used in lines if hard - used < more]
     return [
-        f"quota forbids further pods: {used:f} of {hard:f} are there, {more} more would be the largest size"
+        f"quota forbids further pods: {used:f} of {hard:f} are there, {more} more are needed for maxReplicas"
         for hard, used in short
     ]
 
 
 def read_quota(system: Installation) -> ResourceQuota:
-    """The budget as it stands."""
+    """The namespace's current ResourceQuotas and LimitRanges."""
     quotas = system.cluster.list("resourcequotas", system.namespace)
     return ResourceQuota(quotas, system.cluster.list("limitranges", system.namespace), system.profile)
 
 
 @dataclass(frozen=True, slots=True)
 class AdmissionAttempt(Forbidden):
-    """Something that somebody wanted to start: what became of it, and what is left of it."""
+    """The outcome of an attempt to create a pod, and what it left behind."""
 
     demand: str
-    created: Json | None  # as the cluster has taken it, None when it was refused
+    created: Json | None  # the admitted pod; None when it was refused
     refusal: str
     left_behind: Sequence[str]
 
     def title(self) -> str:
-        """By what it needs."""
+        """Names the pod by what it requests."""
         return f"A program that {self.demand}"
 
     def complaints(self, reason: Reason) -> Sequence[str]:
@@ -194,7 +195,7 @@ def _of(system: Installation, measure: str) -> Decimal:
 def _bigger(measure: str) -> Callable[[Installation], list[Json]]:
     def sizes(system: Installation) -> list[Json]:
         figure = _of(system, measure) * _TOO_MUCH
-        # Processor time in thousandths, memory in whole bytes.
+        # CPU in millicores, memory in bytes.
         text = f"{math.ceil(figure * 1000)}m" if measure == "cpu" else str(math.ceil(figure))
         return [{"limits": {measure: text}, "requests": {measure: text}}]
 
@@ -227,13 +228,13 @@ def demands() -> dict[str, str]:
 
 
 def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
-    """Tries to start something with these sizes; it is never run, and removed at the scenario's end.
+    """Tries to create a pod with these resources; it is never scheduled, and is deleted after the scenario.
 
-    Raises Unknown when the suite may not start anything: then a refusal says nothing about the budget.
+    Raises Unknown when RBAC forbids creating pods: a refusal would then say nothing about the quota.
     """
     system = world.installation
     if not system.cluster.allowed("create", "pods", system.namespace):
-        raise Unknown("the suite may not start anything here, so nobody knows what the budget would refuse")
+        raise Unknown("RBAC forbids creating pods here, so the ResourceQuota cannot be tested")
     name = f"newcomer-{secrets.token_hex(4)}"
     body = _pod(name, world.suite.run, _DEMANDS[demand].sizes(system), _image(system))
     world.clean_ups.add(
@@ -273,22 +274,20 @@ def _pod(name: str, run: str, sizes: Sequence[Json], image: str) -> Json:
 
 
 def has_left_nothing() -> ComplaintMatcher[AdmissionAttempt]:
-    """Matches a newcomer of which nothing is there."""
+    """Matches when no pod was left behind."""
     return without_complaints(
         "nothing left behind", lambda seen: [f"{name} is left behind" for name in seen.left_behind]
     )
 
 
 def has_the_agreed_sizes(profile: Profile) -> ComplaintMatcher[AdmissionAttempt]:
-    """Matches a newcomer without sizes that was given the agreed ones."""
+    """Matches when a pod without resources was given the profile's defaults."""
 
     def complaints(seen: AdmissionAttempt) -> list[str]:
         if seen.created is None:
             return [f"it was refused: {seen.refusal}"]
         given, agreed = seen.created["spec"]["containers"][0].get("resources", {}), agreed_sizes(profile)
-        found = _differences("its largest size", amounts(given.get("limits")), amounts(agreed.default))
-        return found + _differences(
-            "its reserved size", amounts(given.get("requests")), amounts(agreed.default_request)
-        )
+        found = _differences("its limit", amounts(given.get("limits")), amounts(agreed.default))
+        return found + _differences("its request", amounts(given.get("requests")), amounts(agreed.default_request))
 
-    return without_complaints("the agreed sizes of something that brings none", complaints)
+    return without_complaints("the agreed default resources for a pod that sets none", complaints)

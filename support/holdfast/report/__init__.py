@@ -1,1 +1,1 @@
-"""What a run leaves for its readers: Allure results, attachments, charts, diagnostics and the rendered report."""
+"""A run's output: Allure results, attachments, charts, diagnostics and the rendered report."""

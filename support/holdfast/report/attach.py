@@ -1,4 +1,4 @@
-"""What a step or hook leaves for the report; texts are redacted on their way into it.
+"""Attachments to the report; texts are redacted on the way in.
 
 An attachment lands on the step that runs, else on the scenario, else on the run as a whole. Without the report's
 formatter (a unit test, `behave -f plain` without configuration) these functions do nothing.
@@ -45,7 +45,7 @@ _TABLE_STYLE = (
 
 
 def attach(attachment: Attachment) -> None:
-    """Attaches what was prepared elsewhere."""
+    """Attaches a prepared attachment."""
     allure.attach(redact(attachment.body), attachment.name, _TYPES[attachment.kind])
 
 
@@ -66,7 +66,7 @@ def attach_json(name: str, value: Any) -> None:
 
 
 def read_attached(told: Mapping[str, Any], results: Path, name: str) -> Iterator[Any]:
-    """The values that `attach_json` has left under this name with a result or a step of it, as they are written."""
+    """The values that `attach_json` stored under this name in a result or its steps."""
     for attachment in told.get("attachments", ()):
         if attachment["name"] == name:
             yield json.loads((results / attachment["source"]).read_text(encoding="utf-8"))
@@ -82,7 +82,7 @@ def attach_svg(name: str, svg: str) -> None:
 
 
 def attach_figures(rows: Iterable[Sequence[Any]]) -> None:
-    """Attaches the figures of a verdict as rows of name, value and what it depends on, and shows them on the page."""
+    """Attaches a verdict's measurements as rows of name, value and basis, and shows them on the scenario's page."""
     figures = table("figures", ("Figure", "Value", "Depends on"), rows)
     attach(figures)
     start, end = figures.body.index("</caption>") + len("</caption>"), figures.body.index("</table>")
@@ -90,7 +90,7 @@ def attach_figures(rows: Iterable[Sequence[Any]]) -> None:
 
 
 def _show(fragment: str) -> None:
-    """Adds to the description of the scenario that runs: read without opening anything (see listener)."""
+    """Appends HTML to the running scenario's description (see listener)."""
     allure.dynamic.description_html(fragment)  # type: ignore[no-untyped-call]
 
 

@@ -1,4 +1,4 @@
-"""A scenario that is run again beside its earlier results: green after red counts only when something was changed."""
+"""Detects flaky scenarios: a pass after a failure counts only if something was changed in between."""
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
 
@@ -12,26 +12,26 @@ from allure_commons.utils import md5
 
 from holdfast.report.verdict import RED, last_told
 
-CIRCUMSTANCES = "circumstances"  # the label under which a result carries a digest of them
+CIRCUMSTANCES = "circumstances"  # label that carries the digest from circumstances_of
 _UNSTABLE = "Unstable: it is green now, but was red before, and nothing has been changed."
 _AT_FIRST = "Before:    "
 
 
 def red_results(results: Path) -> dict[str, Mapping[str, Any]]:
-    """The results in a folder that were red in the end, by what joins the attempts of a scenario."""
+    """The results in a folder whose last attempt was red, by history ID."""
     return {str(told["historyId"]): told for told in last_told(results) if told["status"] in RED}
 
 
 def circumstances_of(scenario: Any, platform: str) -> str:
-    """A digest of what decides how a scenario ends: its own words, and how the platform is set up."""
+    """A digest of the scenario's steps and the system's configuration."""
     tables = [[row.cells for row in step.table] for step in scenario.all_steps if step.table]
     return str(md5(platform, *((step.name, step.text) for step in scenario.all_steps), tables))
 
 
 def contradiction(earlier: Mapping[str, Any] | None, circumstances: str) -> str:
-    """What is to be said of a green attempt after this one, which was red; empty when that is no wonder.
+    """The message for a pass after this red result; empty when something was changed in between.
 
-    An attempt that ended before it knew its circumstances was none.
+    An attempt that ended before its digest was recorded does not count.
     """
     if earlier is None or (CIRCUMSTANCES, circumstances) not in [
         (one["name"], one["value"]) for one in earlier["labels"]

@@ -1,4 +1,4 @@
-"""The picture of a failover: what every probe got, moment by moment, and the downtime that follows from it.
+"""The failover chart: each probe's outcomes over time, and the resulting downtime.
 
 Times are seconds on the observer's clock, counted from the fault: the fault is 0, what was before is negative.
 """
@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import io
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 OK, FAIL, INFO = "ok", "fail", "info"
 
-# Inks of the light page and their counterparts on a dark one: the finished drawing asks the browser which it is.
+# Light and dark colours; a media query in the SVG chooses between them.
 _INKS = {
     "paper": ("#fdfdfe", "#1b1e24"),
     "ink": ("#22262d", "#e7e9ec"),
@@ -101,28 +102,27 @@ class FailoverChart:
     marks: Sequence[tuple[float, str]] = field(default_factory=tuple)
 
 
-def failover_chart(chart: FailoverChart) -> str:
-    """The picture as SVG, small enough to be kept with every scenario, with its texts as text."""
-    import matplotlib  # half a second: only who draws pays for it
+@contextmanager
+def _new_figure(height: float) -> Iterator[Figure]:
+    import matplotlib  # takes half a second, so it is imported on demand
     from matplotlib.backends.backend_svg import FigureCanvasSVG
     from matplotlib.figure import Figure
 
-    rows = len(chart.series)
-    brackets = _brackets(chart)
-    heights = [0.42 * rows + 0.25, 1.15, 0.36 * len(brackets) + 0.2]  # inches: strips, answers, lengths
     with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "holdfast", "font.family": "sans-serif"}):
-        figure = Figure(figsize=(_WIDTH, sum(heights) + 1.85), facecolor=_ink("paper"))
+        figure = Figure(figsize=(_WIDTH, height), facecolor=_ink("paper"))
         FigureCanvasSVG(figure)
+        yield figure
+
+
+def failover_chart(chart: FailoverChart) -> str:
+    """The chart as SVG, small enough to keep with every scenario; its labels stay text."""
+    brackets = _brackets(chart)
+    heights = [0.42 * len(chart.series) + 0.25, 1.15, 0.36 * len(brackets) + 0.2]  # inches: strips, answers, lengths
+    with _new_figure(sum(heights) + 1.85) as figure:
         top = 1 - 1.15 / figure.get_figheight()  # below title, subtitle and two lines of labels
+        bottom = 0.48 / figure.get_figheight()
         grid = figure.add_gridspec(
-            3,
-            1,
-            height_ratios=heights,
-            left=0.185,
-            right=0.975,
-            top=top,
-            bottom=0.48 / figure.get_figheight(),
-            hspace=0.16,
+            3, 1, height_ratios=heights, left=0.185, right=0.975, top=top, bottom=bottom, hspace=0.16
         )
         strips, answers, lengths = (figure.add_subplot(grid[row]) for row in range(3))
         limits = _window(chart)
@@ -148,7 +148,7 @@ def _ink(name: str) -> str:
 
 
 def _window(chart: FailoverChart) -> tuple[float, float]:
-    """Around what happened: a fault, or a look at it, that went on for minutes must not squeeze it into a corner."""
+    """The time range to draw: a fault or an observation of minutes must not squeeze the outage into a corner."""
     points = [point for series in chart.series for point in series.points]
     times = [point.t for point in points] or [0.0]
     ends = [0.0, *(point.t for point in points if point.outcome != OK), *(at for at, _ in chart.marks)]
@@ -169,7 +169,7 @@ def _bare(axes: Axes, limits: tuple[float, float]) -> None:
 
 
 def _draw_strips(axes: Axes, chart: FailoverChart, limits: tuple[float, float]) -> None:
-    """A row for each probe: green where it got what it asked for, red where not, amber where nobody can tell."""
+    """A row per probe: green for success, red for failure, amber for an unknown outcome."""
     thin = (limits[1] - limits[0]) * _THIN
     for row, series in enumerate(chart.series):
         for outcome in (OK, INFO, FAIL):  # what went wrong is drawn last, so that nothing hides it
@@ -215,15 +215,12 @@ def _draw_answers(axes: Axes, chart: FailoverChart) -> None:
             place = math.floor(point.t / _BIN)
             bins[place] = max(bins.get(place, 0.0), point.latency)
             slowest = max(slowest, point.latency)
-        places = sorted(bins)
-        # A half second without a good answer breaks the line.
-        times = [
-            value
-            for place in places
-            for value in ((place + 0.5) * _BIN, *((math.nan,) if place + 1 not in bins else ()))
-        ]
-        values = [value for place in places for value in (bins[place], *((math.nan,) if place + 1 not in bins else ()))]
-        axes.plot(times, values, color=_probe(row), linewidth=1.3, solid_joinstyle="round")
+        line = []
+        for place in sorted(bins):
+            line.append(((place + 0.5) * _BIN, bins[place]))
+            if place + 1 not in bins:  # a half second without a good answer breaks the line
+                line.append((math.nan, math.nan))
+        axes.plot([t for t, _ in line], [y for _, y in line], color=_probe(row), linewidth=1.3, solid_joinstyle="round")
     axes.set_yscale("log")
     axes.set_ylim(0.001, max(slowest * 1.5, 1.0))
     ticks = [tick for tick in (0.001, 0.01, 0.1, 1.0, 10.0) if tick <= max(slowest * 1.5, 1.0)]
@@ -310,7 +307,7 @@ def _probe(row: int) -> str:
 
 
 def _for_light_and_dark(svg: str) -> str:
-    """Lets the drawing follow the page: its light inks become names, which mean other inks on a dark page."""
+    """Replaces the light colours by CSS variables that change in dark mode."""
     inks = [*_INKS.values(), *_PROBES]
     for number, (light, _) in enumerate(inks):
         svg = svg.replace(light, f"var(--i{number})")

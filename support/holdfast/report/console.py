@@ -1,4 +1,4 @@
-"""Keeps secrets out of what others print: behave's console formatters, its JUnit reporter, its notes about hooks."""
+"""Redacts behave's own output: its console formatters, JUnit reporter and hook errors."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from holdfast.report.redaction import readable, redact
 
 
 def print_anything() -> None:
-    """From here on a character that the console cannot show is printed as its number, as on standard error."""
+    """Makes stdout escape characters that it cannot encode, as stderr does."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
 
@@ -44,5 +44,5 @@ def redact_statement(statement: Any) -> None:
 
 
 def redact_error(error: BaseException) -> None:
-    """Redacts the words of an error in place; errors that build their text from other things keep it."""
+    """Redacts an error's arguments in place; a message built from other attributes is not affected."""
     error.args = tuple(readable(redact(part)) if isinstance(part, str) else part for part in error.args)

@@ -1,4 +1,4 @@
-"""Reports a scenario, or a run, whose process has ended without a word: nobody else is left to do it."""
+"""Writes the result of a scenario or run whose process died before it could."""
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
 

@@ -1,7 +1,7 @@
-"""What an engineer asks first when a promise was broken: what Kubernetes says happened, and what the parts wrote.
+"""Collects events, node and pod states and container logs after a failed scenario.
 
-Bounded in time and size, so that a failing run ends as quickly as a passing one. What the cluster refuses to tell, and
-what was left out, is named instead of raised: the failure that led here stays the one that is reported.
+Bounded in time and size, so that a failing run ends as quickly as a passing one. API errors and omissions are noted
+instead of raised, so that they do not hide the original failure.
 """
 
 from __future__ import annotations
@@ -10,40 +10,15 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any, Protocol
 
-from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.report.attach import Attachment, table
 from holdfast.report.redaction import redact
-
-Json = dict[str, Any]
 
 _LINES = 300  # of each container, the newest: a failover of Patroni writes about 100
 _CONTAINER_BYTES = 40_000  # of each container: one that writes long lines
 _ALL_BYTES = 600_000  # of all logs together: the report stays one file that opens quickly
 _EVENTS = 200  # the newest: what is older does not explain this failure
-
-
-class Reads(Protocol):
-    """The part of holdfast.kube.Cluster that is needed here."""
-
-    def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> list[Json]:
-        """Objects of a kind."""
-
-    def now(self) -> datetime:
-        """The cluster's time."""
-
-    def logs(
-        self,
-        namespace: str,
-        pod: str,
-        container: str | None = None,
-        *,
-        previous: bool = False,
-        since_s: int | None = None,
-        tail: int | None = None,
-    ) -> str:
-        """The log of a container."""
 
 
 @dataclass(frozen=True)
@@ -58,7 +33,7 @@ class _Container:
 
 
 def collect(
-    cluster: Reads,
+    cluster: Cluster,
     namespace: str,
     selectors: Sequence[str] = ("",),
     *,
@@ -66,10 +41,10 @@ def collect(
     within: float = 20.0,
     clock: Callable[[], float] = time.monotonic,
 ) -> list[Attachment]:
-    """Events and instances of the namespace, and the logs of the pods that the label selectors name, newest lines last.
+    """Events and pods of the namespace, and the logs of the pods that the label selectors name, newest lines last.
 
     Looks back `since_s` seconds. Starts nothing new after `within` seconds; one call that is under way may take its own
-    time-out longer. Logs of instances in trouble come first, so that a bound leaves out the others.
+    time-out longer. Logs of pods in trouble come first, so that a bound leaves out the others.
     """
     end = clock() + within
     found = [_events(cluster, namespace, since_s), _nodes(cluster)]
@@ -92,7 +67,7 @@ def collect(
     return [Attachment(each.name, redact(each.body), each.kind) for each in found]
 
 
-def _events(cluster: Reads, namespace: str, since_s: int) -> Attachment:
+def _events(cluster: Cluster, namespace: str, since_s: int) -> Attachment:
     try:
         events = cluster.list("events", namespace)
     except ApiError as error:
@@ -131,11 +106,11 @@ def _clock_time(at: float) -> str:
     return f"{datetime.fromtimestamp(at, UTC):%H:%M:%S}"
 
 
-def _nodes(cluster: Reads) -> Attachment:
+def _nodes(cluster: Cluster) -> Attachment:
     try:
         nodes = cluster.list("nodes")
     except ApiError as error:
-        return Attachment("machines", f"could not be read: {error}")
+        return Attachment("nodes", f"could not be read: {error}")
     rows = []
     for node in nodes:
         status = node.get("status", {})
@@ -146,17 +121,17 @@ def _nodes(cluster: Reads) -> Attachment:
         ]
         taints = [taint["key"] for taint in node.get("spec", {}).get("taints", [])]
         rows.append((node["metadata"]["name"], "; ".join(bad) or "ready", ", ".join(taints)))
-    return table("machines", ("Machine", "State", "Taints"), rows)
+    return table("nodes", ("Node", "State", "Taints"), rows)
 
 
-def _pods(cluster: Reads, namespace: str, selectors: Sequence[str]) -> tuple[list[Json], Attachment | None]:
+def _pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tuple[list[Json], Attachment | None]:
     pods: dict[str, Json] = {}
     try:
         for selector in selectors:
             for pod in cluster.list("pods", namespace, selector):
                 pods[pod["metadata"]["name"]] = pod
     except ApiError as error:
-        return list(pods.values()), Attachment("instances", f"could not be read: {error}")
+        return list(pods.values()), Attachment("pods", f"could not be read: {error}")
     return [pods[name] for name in sorted(pods)], None
 
 
@@ -168,7 +143,7 @@ def _instances(pods: Iterable[Json]) -> Attachment:
         ready = sum(bool(status.get("ready")) for status in statuses)
         node = pod.get("spec", {}).get("nodeName", "none")
         rows.append((pod["metadata"]["name"], node, f"{ready} of {len(statuses)}", restarts, _reason(pod)))
-    return table("instances", ("Instance", "Machine", "Ready", "Restarts", "State"), rows)
+    return table("pods", ("Pod", "Node", "Ready", "Restarts", "State"), rows)
 
 
 def _statuses(pod: Json) -> list[Json]:
@@ -212,7 +187,7 @@ def _containers(pods: Iterable[Json]) -> Iterator[_Container]:
     return (container for _, container in sorted(found, key=lambda entry: entry[0]))
 
 
-def _log(cluster: Reads, namespace: str, container: _Container, previous: bool, since_s: int) -> Attachment | None:
+def _log(cluster: Cluster, namespace: str, container: _Container, previous: bool, since_s: int) -> Attachment | None:
     """The end of a log; None when there was none: a run before the present one may have been cleared away."""
     name = f"log of {container.label}{' before its restart' if previous else ''}"
     try:

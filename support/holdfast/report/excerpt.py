@@ -1,4 +1,4 @@
-"""What the renderer is given of a run's results: every scenario, and as much evidence as one page can hold."""
+"""Selects the results for the renderer: every scenario, and as many attachments as one HTML file can hold."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _KEPT = 1000  # characters of a text of a result whose evidence is left out
 
 
 def copy(results: Path, into: Path, room: int = EVIDENCE) -> int:
-    """Copies results, with the evidence of the red ones first; of how many the evidence found no room."""
+    """Copies results, attachments of red ones first; returns how many lost theirs for lack of room."""
     into.mkdir(parents=True)
     files, own, without = list(results.glob("*-result.json")), set(), 0
     for file in sorted(files, key=_rank):

@@ -62,7 +62,7 @@ _LINKS = (
     '<a href="catalogue.html">Every promise, and how it is proved</a>',
 )
 _WIDEST = 65  # per cent of the column for the longest bar; the rest is for its words
-_CLOSE = 0.8  # of what was promised: who needs more is close to breaking it
+_CLOSE = 0.8  # share of the promised time above which an outage is close to the limit
 _SHOWN = 400  # characters of a cause; the whole message is behind the link
 _HOW = "From the failure on, an observer inside the cluster tried again and again at one pace, whatever the answer."
 _TIMED = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at a pace

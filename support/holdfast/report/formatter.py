@@ -2,7 +2,7 @@
 
 It does what allure-behave's formatter does and what that one leaves out in behave 1.3: scenarios inside a Rule, errors
 in hooks and clean-ups, reasons of skips, descriptions and tags of rules, trouble outside of any scenario. It chooses
-its folder itself (see places.results_dir), writes nothing in a dry run and leaves the console to the next formatter.
+its folder itself (see folders.results_dir), writes nothing in a dry run and leaves the console to the next formatter.
 """
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
@@ -38,9 +38,9 @@ def report_run_error(where: str, error: BaseException) -> None:
 
 
 def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
-    """Adds to the first lines of the scenario that runs, should it be red, what was found to be wrong around it.
+    """Adds diagnosed causes to the running scenario's failure message.
 
-    It is printed, too: past behave, which keeps to itself what a hook prints.
+    They are also printed to the real stdout, because behave captures the output of hooks.
     """
     if _active is not None:
         _active.listener.causes.extend(causes)
@@ -50,21 +50,21 @@ def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
 
 
 def expect_red(known: Iterable[str]) -> None:
-    """Adds to the first lines of the scenario that runs, should it be red, what the owner knows already."""
+    """Adds known defects to the running scenario's failure message."""
     if _active is not None:
         _active.listener.known.extend(known)
 
 
 def contradiction(platform: Callable[[], str]) -> str:
-    """What is to be said if the scenario that runs ends well, because it was red before and nothing has been changed.
+    """The message for a flaky pass: the scenario was red before and nothing has changed. Otherwise empty.
 
-    Empty when that would be no wonder. `platform` tells how everything is set up; it is asked when a report is written.
+    `platform` describes the system's configuration; it is called only when a report is written.
     """
     return _active.listener.contradiction(platform()) if _active is not None else ""
 
 
 def also_checked(promises: Iterable[str]) -> None:
-    """Files the scenario that runs under these promises too: what it says of itself, it says of them."""
+    """Counts the running scenario's result for these promises, too."""
     if _active is not None:
         _active.listener.file_under(promises)
 
@@ -73,7 +73,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
     """Writes Allure results; must stand before the console's formatter, so that both show redacted messages."""
 
     def __init__(self, stream_opener: Any, config: Any) -> None:
-        global _active  # behave makes its formatters itself and hands them to nobody
+        global _active  # behave creates its formatters and does not expose them
         Formatter.__init__(self, stream_opener, config)
         self.writes = not config.dry_run
         self.listener = HoldfastListener(config)
@@ -149,7 +149,6 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self.stream = None
 
     def report_run_error(self, where: str, error: BaseException) -> None:
-        """See the function of the same name."""
         self._report_run(f"{WHOLE}: {where}", Outcome(BROKEN, message_of(error), trace_of(error), error))
 
     def _report_run(self, name: str, outcome: Outcome) -> None:
@@ -166,7 +165,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         return failed
 
     def _listen_to_clean_ups(self, context: Any) -> None:
-        """behave tells nobody what a clean-up raised, but asks the context for a handler; the one there comes after."""
+        """Wraps the context's on_cleanup_error handler, the only place where behave exposes a clean-up's error."""
         handler = getattr(context, "on_cleanup_error", context.print_cleanup_error)
         if getattr(handler, "holdfast", False):
             return

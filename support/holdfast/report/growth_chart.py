@@ -1,6 +1,6 @@
-"""The picture of a rush: demand, the number of instances beside it, and how long customers had to wait for answers.
+"""The chart of a load peak: request rate, replicas and latency.
 
-Times are seconds from the beginning of the rush.
+Times are seconds from the start of the peak.
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ from holdfast.report.charts import (
     _LARGE,
     _NORMAL,
     _SMALL,
-    _WIDTH,
     FAIL,
     OK,
     ChartPoint,
@@ -22,6 +21,7 @@ from holdfast.report.charts import (
     _bare,
     _finished,
     _ink,
+    _new_figure,
     _probe,
 )
 
@@ -35,7 +35,7 @@ _PERCENTILE = 0.95
 
 @dataclass(frozen=True)
 class SizePoint:
-    """The number of instances at one moment; `need` is what use and target give, None when nobody tells."""
+    """The replicas at one moment; `need` is what usage and target require, None without metrics."""
 
     t: float
     desired: int
@@ -59,13 +59,7 @@ class GrowthChart:
 
 def growth_chart(chart: GrowthChart) -> str:
     """The picture as SVG."""
-    import matplotlib  # half a second: only who draws pays for it
-    from matplotlib.backends.backend_svg import FigureCanvasSVG
-    from matplotlib.figure import Figure
-
-    with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "holdfast", "font.family": "sans-serif"}):
-        figure = Figure(figsize=(_WIDTH, _HEIGHT), facecolor=_ink("paper"))
-        FigureCanvasSVG(figure)
+    with _new_figure(_HEIGHT) as figure:
         grid = figure.add_gridspec(
             3, 1, height_ratios=[1, 1.1, 1], left=0.125, right=0.975, top=0.86, bottom=0.09, hspace=0.32
         )
@@ -141,7 +135,7 @@ def _draw_sizes(axes: Axes, chart: GrowthChart) -> None:
     axes.set_ylim(0, chart.largest + 1)
     axes.set_yticks(range(chart.largest + 2))
     axes.tick_params(labelbottom=False)
-    _label(axes, "instances")
+    _label(axes, "replicas")
     _legend(axes)
 
 

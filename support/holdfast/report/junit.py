@@ -1,4 +1,4 @@
-"""The results of a run as JUnit XML, of which every CI makes its list of tests.
+"""Writes a run's results as JUnit XML for CI.
 
 behave's own writer leaves out what broke around scenarios and why something was skipped, counts no time inside a rule,
 and some names make its files unreadable.
@@ -23,7 +23,7 @@ from holdfast.report.redaction import readable, redact
 from holdfast.report.verdict import last_told
 
 FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
-# Status in the results -> the element that tells it, and the attribute that counts it.
+# Allure status -> JUnit element, and the attribute that counts it.
 _TOLD = {"failed": ("failure", "failures"), "broken": ("error", "errors"), "skipped": ("skipped", "skipped")}
 _PLACE = re.compile(r"(?P<file>.+\.feature):(?P<line>\d+)")
 
@@ -32,7 +32,7 @@ class JUnit(Reporter):  # type: ignore[misc]
     """In the place of behave's own: `--junit`, `--junit-directory`."""
 
     def feature(self, feature: Any) -> None:
-        """The results have it."""
+        """Nothing to do: `end` reads the Allure results."""
 
     def end(self) -> None:
         """Every result is written by now."""

@@ -56,7 +56,7 @@ _OUTPUT_KEPT = 20_000
 
 
 class RedactingLogger(AllureFileLogger):
-    """Writes result files; the only door to them, so the one place where they are redacted."""
+    """Writes result files. All results pass through here, so this is where they are redacted."""
 
     def _report_item(self, item: Any) -> None:
         filled = asdict(item, filter=lambda _, value: bool(value) or value is False)
@@ -96,10 +96,10 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self._chosen_before = True
         self.causes: list[str] = []  # found by looking at the platform after the scenario that runs has failed
         self.meanwhile: list[str] = []  # found then, too, and perhaps no cause
-        self.known: list[str] = []  # defects of which the owner knows, of the promises of the scenario that runs
+        self.known: list[str] = []  # known defects of the running scenario's promises
         self._shown: list[str] = []  # HTML for the description of the scenario that runs
-        self._scenario: Any = None  # that runs
-        self._circumstances = ""  # of it, once they are known
+        self._scenario: Any = None  # the running scenario
+        self._circumstances = ""  # its digest, once known
 
     @cached_property
     def _red_before(self) -> Mapping[str, Mapping[str, Any]]:
@@ -152,12 +152,12 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         result.labels.extend(Label(name=REQUIREMENT_LABEL, value=promise) for promise in added)
 
     def contradiction(self, platform: str) -> str:
-        """What is to be said if the scenario that runs ends well on a platform that is set up so; see attempts."""
+        """The message for a flaky pass of the running scenario on this configuration; see attempts."""
         self._circumstances = circumstances_of(self._scenario, platform)
         return contradiction(self._red_before.get(history_id_of(self._scenario)), self._circumstances)
 
     def stop_scenario(self, scenario: Any) -> None:
-        """Writes the result, or drops it when nobody asked for this scenario."""
+        """Writes the result, or drops it if the scenario was not selected."""
         self.close_scenario(scenario, scenario_outcome(scenario, self.clean_ups.take()))
 
     def close_scenario(self, scenario: Any, outcome: Outcome) -> None:

@@ -1,4 +1,4 @@
-"""How quickly customers were served, and what the system used meanwhile: written by a run, read for its first page."""
+"""Latency and resource usage: written during a run, read for the report's first page."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ _USE = "use.json"  # beside the results of a run
 
 @dataclass(frozen=True, slots=True)
 class Answers:
-    """What customers got in a time.
+    """The latencies and failures of one kind of traffic.
 
-    Each length is kept with the number of answers that took so long, because percentiles cannot be averaged.
+    Latencies are kept as a histogram, because percentiles cannot be averaged.
     """
 
-    who: str  # what they did, such as "sales at the entrance"
+    who: str  # the kind of traffic, such as "looks at pages"
     when: str  # what was done to their system meanwhile
-    seconds: float  # for which they came
+    seconds: float  # duration of the traffic
     failed: int  # requests that were not answered well
     took: Mapping[int, int]  # milliseconds -> answers
 
@@ -35,7 +35,7 @@ class Answers:
         return cls(who, when, seconds, found.pop(None, 0), {key: found[key] for key in found if key is not None})
 
     def attach(self) -> None:
-        """Leaves them with the scenario that runs."""
+        """Attaches them to the running scenario."""
         attach_json(_NAME, asdict(self))
 
     @property
@@ -45,11 +45,11 @@ class Answers:
 
     @property
     def average(self) -> float:
-        """Milliseconds; 0 when nobody was served."""
+        """Mean latency in milliseconds; 0 when no request succeeded."""
         return sum(length * number for length, number in self.took.items()) / max(1, self.served)
 
     def within(self, percent: int) -> int:
-        """Milliseconds within which so many of the answers came; 0 when nobody was served."""
+        """The latency percentile in milliseconds; 0 when no request succeeded."""
         waiting = self.served * percent / 100
         for length in sorted(self.took):
             waiting -= self.took[length]
@@ -83,7 +83,7 @@ class Used:
 
 
 def read_answers(results: Path) -> list[Answers]:
-    """What customers got in a whole run: those who did the same at such a time together, in the order of the run."""
+    """The latencies of a run, merged by subject, traffic and phase, in the order of the run."""
     found: dict[tuple[str, str, str], list[Answers]] = {}
     for told in last_told(results):
         for one in read_attached(told, results, _NAME):

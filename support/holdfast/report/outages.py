@@ -1,4 +1,4 @@
-"""How long each failure kept customers waiting: written beside the results, read again for the report's first page."""
+"""The downtime of each fault: attached to the results, read back for the report's first page."""
 
 from __future__ import annotations
 
@@ -16,17 +16,17 @@ _OBSERVED = "When customers were not served"
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """What customers got after one fault; times in seconds."""
+    """The downtime after one fault, in seconds."""
 
-    who: str  # what they did, such as "sales at the entrance"
-    least: float  # for which they were certainly away
-    most: float | None  # for which they can have been away; None: they were not seen to be served again
-    promised: float | None  # None: no sentence has asked how long it lasted
+    who: str  # the kind of traffic, such as "writes"
+    least: float  # lower bound
+    most: float | None  # upper bound; None: no recovery was observed
+    promised: float | None  # None: no step has judged its length
     tried: int  # attempts after the fault
     risk: str = ""  # settings that allow more than was promised
 
     def attach(self) -> None:
-        """Leaves it with the step that runs."""
+        """Attaches it to the running step."""
         attach_json(_NAME, asdict(self))
 
 
@@ -40,7 +40,7 @@ class Failure:
 
 
 def attach_observed(outages: Sequence[Outage]) -> None:
-    """Leaves with the scenario that runs what its customers saw, the longest outage first."""
+    """Attaches the observed outages, longest first, to the running scenario."""
     if outages:
         attach_json(_OBSERVED, [asdict(one) for one in outages])
 
@@ -66,7 +66,7 @@ def read_failures(results: Path) -> list[Failure]:
 
 
 def _beside(judged: Sequence[Failure], observed: Sequence[Outage], words: str, result: Result) -> list[Failure]:
-    """The outages that were observed, without the longest if a sentence has told it already."""
+    """The observed outages, without the longest if a step has reported it already."""
     named = [
         Failure(f"{words} (another outage)" if place else words, result, one) for place, one in enumerate(observed)
     ]

@@ -1,7 +1,7 @@
-"""Which status a scenario gets in the report, and the words with it: true to what makes behave's exit code.
+"""Maps a scenario's end to a report status and message, consistently with behave's exit code.
 
 *Failed* is a broken promise: an AssertionError in a step, or one raised after the scenario by a check that always
-applies. *Broken* is everything else that makes behave fail: the promise could not be judged, or the suite could not
+applies. *Broken* is everything else that makes behave fail: the promise could not be judged, or holdfast could not
 clean up. The first line of every message is for the owner, the next ones are for the engineer.
 """
 
@@ -68,14 +68,14 @@ class CleanUpErrors:
 
 
 def is_told(error: BaseException | None) -> bool:
-    """Whether the suite raised an error to tell what is wrong around it: then its words say all, and no trace helps."""
+    """Whether it is one of holdfast's own errors, whose message is complete without a stack trace."""
     if isinstance(error, CleanUpFailed):
         return is_told(error.__cause__)
     return type(error).__module__.startswith("holdfast") and not isinstance(error, AssertionError)
 
 
 def text_of(error: BaseException) -> str:
-    """The error's own words; with its class before them unless they are a sentence of the suite."""
+    """The error's own words; with its class before them unless they are a sentence of holdfast."""
     words = str(error).strip()
     if isinstance(error, AssertionError):
         return words or _SILENT_CHECK
@@ -125,7 +125,7 @@ def trace_of(error: BaseException | None, where: TracebackType | None = None) ->
 
 
 def concern_of(error: BaseException | None) -> str:
-    """Whom an error that broke a scenario concerns, judged by what it was raised from in the end."""
+    """Classifies an error as platform, verdict or suite by its chain of causes."""
     verdict = "suite"
     while error is not None:
         modules = [cls.__module__ for cls in type(error).__mro__]
@@ -155,15 +155,16 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
     """The outcome of a behave scenario after its hooks and clean-ups."""
     name = scenario.status.name
     first = _first_trouble(scenario)
-    also = [f'Cleaning up failed as well, in "{where}": {text_of(error)}' for where, error in clean_ups]
+    errors = list(clean_ups)
+    also = _also_failed(errors)
     if first is not None:
         if scenario.hook_failed and first.message not in str(scenario.error_message or first.message):
             also.insert(0, f"Afterwards: {scenario.error_message}")
-        return Outcome(first.status, "\n".join([first.message, *also]), first.trace, first.error)
+        return _with(first, also)
     if scenario.hook_failed:
         return _with(_hook_outcome(scenario), also)
     if name == "cleanup_error" or also:
-        return _clean_up_outcome(list(clean_ups))
+        return _clean_up_outcome(errors)
     if name in ("passed", "pending_warn"):
         return Outcome(PASSED)
     if name in ("skipped", "untested"):
@@ -174,10 +175,10 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
 def explained(
     outcome: Outcome, causes: Iterable[str], known: Sequence[str] = (), meanwhile: Iterable[str] = ()
 ) -> Outcome:
-    """A red outcome with what a look at the platform found to be wrong: below the owner's line, above all details.
+    """Inserts diagnosed causes into a red outcome's message, below its first line and above the details.
 
-    `known`: what the owner has said of it beforehand. It is as red with it as without.
-    `meanwhile`: what may have nothing to do with it, so what the check itself has seen comes first.
+    `known`: defects declared beforehand; they do not change the status.
+    `meanwhile`: findings that may be unrelated, so they follow what the check itself has seen.
     """
     first, *rest = outcome.message.splitlines() or [""]
     said = f"{first} {''.join(rest[:1])}"
@@ -198,9 +199,8 @@ def findings(causes: Iterable[str], meanwhile: Iterable[str]) -> list[str]:
 def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome | None:
     """What went wrong around the scenarios of a feature or rule, or None when nothing did."""
     errors = list(clean_ups)
-    also = [f'Cleaning up failed as well, in "{where}": {text_of(error)}' for where, error in errors]
     if entity.hook_failed:
-        return _with(_hook_outcome(entity), also)
+        return _with(_hook_outcome(entity), _also_failed(errors))
     return _clean_up_outcome(errors) if errors or entity.status.name == "cleanup_error" else None
 
 
@@ -238,6 +238,10 @@ def _clean_up_outcome(errors: list[tuple[str, BaseException]]) -> Outcome:
     return Outcome(
         BROKEN, "\n".join(lines), "\n".join(trace_of(error) for _, error in errors), errors[0][1] if errors else None
     )
+
+
+def _also_failed(errors: list[tuple[str, BaseException]]) -> list[str]:
+    return [f'Cleaning up failed as well, in "{where}": {text_of(error)}' for where, error in errors]
 
 
 def _with(outcome: Outcome, more: list[str]) -> Outcome:

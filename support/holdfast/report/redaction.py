@@ -1,7 +1,7 @@
 """The one place where secrets are taken out of texts before they are written anywhere.
 
-Two nets: values that somebody registered (in every form a value takes on its way: as it is, quoted for URLs, JSON or a
-shell, in Base64), and patterns of things that are secret whoever wrote them (tokens, passwords, private keys).
+Two mechanisms: registered values (in every form a value takes on its way: as it is, quoted for URLs, JSON or a
+shell, in Base64), and patterns of text that is always secret (tokens, passwords, private keys).
 Redacting a redacted text changes nothing. Better too much than too little: a hidden harmless word costs a look, a shown
 password costs its replacement.
 """
@@ -21,7 +21,7 @@ UNREADABLE = "\N{REPLACEMENT CHARACTER}"
 _HALVES = re.compile("[\ud800-\udfff]")  # of a character: no file and no console takes one
 _CONTROLS = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f\ufffe\uffff]")  # but tab and line ends: no XML may hold them
 
-# Shorter values are ordinary words by accident ("test", "shop"): masking them would make every text unreadable.
+# Shorter values are ordinary words by accident ("test", "user"): masking them would make every text unreadable.
 SHORTEST_SECRET = 5
 # A line of a longer secret (a key file) is masked on its own from this length: enough to be unlike any other line.
 SHORTEST_LINE = 16

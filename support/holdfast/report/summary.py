@@ -1,4 +1,4 @@
-"""The result of a run in a few lines of Markdown for a pull request, and the way to a chat."""
+"""A run's summary in Markdown for a pull request, and the POST to a chat webhook."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from holdfast.report.outages import Failure, Outage
 from holdfast.report.redaction import readable, redact
 from holdfast.report.verdict import Verdict
 
-_WITHIN_S = 10.0  # seconds for whoever is told: a run does not wait for a chat
+_WITHIN_S = 10.0  # webhook timeout: a run does not wait long for a chat
 # Signs that mean something anywhere, an underscore that is not inside a word, and what begins a heading or a list.
 _MARKUP = re.compile(r"[\\`*\[\]~$]|(?<![^\W_])_|_(?![^\W_])|^[-+#](?=#* )|(?<=^\d)[.)](?= )")
 
 
 def post(text: str, address: str) -> str:
-    """Sends a text as the incoming webhooks of chats take it; why it was not taken, empty when it was.
+    """POSTs a text to a Slack-compatible webhook; returns the error, or "" on success.
 
-    The address opens a chat to everybody who knows it: no message has it.
+    The URL is a secret, so no message contains it.
     """
     try:
         answer = httpx.post(address, json={"text": text}, timeout=_WITHIN_S)
@@ -43,7 +43,7 @@ def summary(verdict: Verdict, failures: Sequence[Failure]) -> str:
 
 
 def inert(words: str) -> str:
-    """Words in one line, without secrets, that call nobody (@name) and point nowhere (#12, a link in Markdown)."""
+    """Redacts text to one line and defuses mentions (@name), issue references (#12) and Markdown links."""
     line = readable(" ".join(redact(words).split()))
     return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a space without width
 

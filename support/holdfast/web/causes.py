@@ -1,4 +1,4 @@
-"""Why customers of a website were turned away while instances came and went, as far as its settings tell."""
+"""Finds configuration causes of requests that failed while a website's pods were replaced."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from holdfast.scenario.world import World
 from holdfast.workloads.replacement import Deletion
 from holdfast.workloads.rollout import look_at, released_parts
 
-# Nobody was there any more, or not yet, or was gone in the middle: as a connection tells it, and as entrances tell it.
+# Errors of a backend that is gone, not up yet or lost mid-request, as sockets and ingress controllers word them.
 _CUT = re.compile(
     r"not connected|line was cut|reset|broken pipe|upstream|bad gateway|unavailable|^status 50[234]", re.IGNORECASE
 )
@@ -20,7 +20,7 @@ _GRACE_S = 30  # the default of Kubernetes
 
 
 def why_turned_away(world: World, told: Collection[str]) -> list[str]:
-    """Causes behind these answers; most are known only where the scenario speaks of a release or a website."""
+    """Causes of these errors; most need a rollout or a website as the scenario's subject."""
     system = world.installation
     if told and (gaps := [text for part in released_parts(world) for text in look_at(system, part).gap]):
         return gaps
@@ -28,7 +28,7 @@ def why_turned_away(world: World, told: Collection[str]) -> list[str]:
         return []
     found = _of_instances(system, gently=_ended_gently(world)) if world.subject in system.profile.web else []
     services = _leading_to_the_unready(system)
-    return [*(f"the Service {name} leads to instances that are not ready ({_UNREADY})" for name in services), *found]
+    return [*(f"the Service {name} leads to pods that are not ready ({_UNREADY})" for name in services), *found]
 
 
 def _ended_gently(world: World) -> bool:
@@ -40,16 +40,16 @@ def _ended_gently(world: World) -> bool:
 def _of_instances(system: Installation, *, gently: bool) -> list[str]:
     parts = system.profile.site.workloads
     if alone := [part for part in parts if system.parts.state(part).desired == 1]:
-        return [f"there is only one instance of the {part}" for part in alone]
+        return [f"there is only one replica of the {part}" for part in alone]
     if blind := [part for part in parts if _is_unchecked(system, part)]:
         names = ", ".join(blind)
-        return [f"instances receive requests although they do not answer: no readiness check of the {names}"]
+        return [f"pods receive requests although they do not answer: no readiness probe of the {names}"]
     hasty = [text for part in parts if gently and (text := _haste(system, part))]
-    return ["requests were cut off while an instance ended, or before another one could serve", *hasty]
+    return ["requests were cut off while a pod terminated, or before its replacement could serve", *hasty]
 
 
 def _haste(system: Installation, part: str) -> str:
-    """The setting by which its pods may end before every proxy has dropped them; empty when they wait."""
+    """The setting that lets pods exit before every proxy has dropped their endpoints; empty when they wait."""
     spec = _pod_spec(system, part)
     if (grace := spec.get("terminationGracePeriodSeconds", _GRACE_S)) <= 1:
         return f"the {part} has terminationGracePeriodSeconds: {grace}"
@@ -58,7 +58,7 @@ def _haste(system: Installation, part: str) -> str:
 
 
 def _leading_to_the_unready(system: Installation) -> list[str]:
-    """Services of websites that wait for no readiness. Not the headless ones: by those, instances find each other."""
+    """Services that publish unready addresses, except headless ones, which pods use for peer discovery."""
     parts = [part for site in system.profile.web.values() for part in site.workloads]
     in_front = {name for part in parts for name in system.addresses.in_front_of(part)}
     specs = {one["metadata"]["name"]: one["spec"] for one in system.cluster.list("services", system.namespace)}
@@ -67,7 +67,7 @@ def _leading_to_the_unready(system: Installation) -> list[str]:
 
 
 def _is_unchecked(system: Installation, part: str) -> bool:
-    """Whether nobody asks its instances if they can serve."""
+    """Whether no container has a readiness probe."""
     return not any("readinessProbe" in one for one in _pod_spec(system, part)["containers"])
 
 

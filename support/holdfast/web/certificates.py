@@ -1,4 +1,4 @@
-"""The certificate of a website at every entrance: whether browsers trust it, for how long, and why they do not."""
+"""Checks a website's TLS certificate at every ingress address: trust, expiry, and the cause of a failure."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ from holdfast.web.observer_blocked import refuse_if_shut_out
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]+-----END CERTIFICATE-----", re.ASCII)
 _HTTPS = 443
-_HANDSHAKES = 20  # at each entrance: one of two instances with another certificate is missed once in a million
+_HANDSHAKES = 20  # per address: one of two pods with a different certificate is missed once in a million
 _HANDSHAKE_S = 5.0  # seconds, as for any short answer
-_NO_ISSUER = (2, 18, 19, 20, 21)  # OpenSSL's codes for a chain that ends at no known authority
-_OTHER_NAME = 62  # and for a name that the certificate does not have
+_NO_ISSUER = (2, 18, 19, 20, 21)  # OpenSSL verify codes for a chain that ends at no known CA
+_OTHER_NAME = 62  # hostname mismatch
 _SHOWN = 3  # names of a certificate
 
 
@@ -39,7 +39,7 @@ class Shown:
     """The outcome of one handshake."""
 
     entrance: str
-    chain: Sequence[x509.Certificate] = ()  # the website's own first
+    chain: Sequence[x509.Certificate] = ()  # leaf first
     distrust: str = ""  # why a browser would refuse it; empty: it would not
 
     def complaints(self, now: datetime, days: int) -> list[str]:
@@ -52,16 +52,16 @@ class Shown:
 
 @dataclass(frozen=True, slots=True)
 class Certificates:
-    """What a website has shown."""
+    """The results of all handshakes with a website."""
 
     shown: Sequence[Shown]
     now: datetime
     causes: Callable[[], Sequence[str]] = list  # asked only when something is wrong
-    unreached: Sequence[str] = ()  # entrances without a connection, each with the error
+    unreached: Sequence[str] = ()  # addresses that could not be connected to, each with its error
 
 
 def are_trusted(days: int = 0) -> ComplaintMatcher[Certificates]:
-    """Matches when every entrance is trusted now and so many days from now. Raises Unknown when one was not reached."""
+    """Matches when every address is trusted now and in `days` days. Raises Unknown when one was not reached."""
 
     def complaints(seen: Certificates) -> list[str]:
         where: dict[str, list[str]] = {}
@@ -74,13 +74,13 @@ def are_trusted(days: int = 0) -> ComplaintMatcher[Certificates]:
         return [*seen.causes(), *found] if found else []
 
     lasting = f" for {days} more days" if days else ""
-    return without_complaints(f"a certificate that browsers trust{lasting}, at every entrance", complaints)
+    return without_complaints(f"a certificate that browsers trust{lasting}, at every ingress address", complaints)
 
 
 def look(system: Installation) -> Certificates:
-    """Handshakes at every entrance, against Mozilla's authorities and the profile's own.
+    """Makes TLS handshakes at every ingress address, verified against Mozilla's CAs and the profile's.
 
-    Raises Unknown when the website has no https address, its authority cannot be read, or the observer is shut out.
+    Raises Unknown when the website has no https address, its CA cannot be read, or the observer is blocked.
     """
     site = system.profile.site
     if not isinstance(system, GenericSystem) or not site.https_address:
@@ -94,7 +94,7 @@ def look(system: Installation) -> Certificates:
     rows = [
         (one.entrance, _described(link), f"{link.not_valid_after_utc:%Y-%m-%d}") for one in shown for link in one.chain
     ]
-    attach_table("Certificates", ["entrance", "certificate", "valid until"], rows)
+    attach_table("Certificates", ["ingress address", "certificate", "valid until"], rows)
     unreached = [f"through {name}: not connected: {error}" for name, error in silent]
     return Certificates(shown, system.cluster.now(), lambda: _causes(system, shown), unreached)
 
@@ -123,7 +123,7 @@ def _shown(system: Installation, entrance: str, told: Mapping[str, Any]) -> Show
 
 
 def _private(system: Installation) -> list[str]:
-    """The certificates of the profile's authority. Raises Unknown when they cannot be read."""
+    """The certificates of the profile's private CA. Raises Unknown when they cannot be read."""
     place = system.profile.site.authority
     if not place:
         return []
@@ -133,7 +133,7 @@ def _private(system: Installation) -> list[str]:
     except ValueError as error:
         raise Unknown(
             f"no Secret or ConfigMap in {system.namespace} has a PEM certificate at {place}: "
-            "mend the key `authority` of the website in the profile"
+            "correct the key `authority` of the website in the profile"
         ) from error
     return found
 
@@ -149,7 +149,7 @@ def _stored(system: Installation, kind: str, place: str) -> str:
 
 
 def _causes(system: Installation, shown: Sequence[Shown]) -> list[str]:
-    """A controller that cannot use the certificate of an Ingress shows one of its own, which tells nothing of why."""
+    """Checks the Ingress's TLS Secret: a controller that cannot use it silently serves its default certificate."""
     site, found = system.profile.site, []
     with contextlib.suppress(ApiError):
         found += unserved_ingresses(system, site)

@@ -1,4 +1,4 @@
-"""Customers who go on and on: what they get is judged elsewhere, here what the system needs for them."""
+"""Soak test: detects leaks of memory, file descriptors and threads under steady traffic."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from holdfast.web.metrics import figures_of
 from holdfast.workloads.replacement import Taken
 
 _MEGABYTE = 2**20
-# What an instance needs, by the names that the libraries of Prometheus give it, and by how much it may grow all the
-# same: by a tenth, or by what a few more requests at the same moment take.
+# Prometheus process metrics: title, divisor, unit and slack. A value may grow by 10 %, or by the slack, which covers
+# a few more concurrent requests.
 MEMORY, _GROWTH = "process_resident_memory_bytes", 0.1
 _NEEDS = {
     MEMORY: ("memory", _MEGABYTE, " MB", 8),
@@ -25,27 +25,26 @@ _NEEDS = {
     "process_threads": ("threads", 1, "", 8),
 }
 _BEGUN = "process_start_time_seconds"
-_SETTLED = 0.1  # of the time: by then whatever is made for the first customers has been made
-_LONGEST_S = 780.0  # customers end by themselves after 900 s, and need some of them to begin and to end
+_SETTLED = 0.1  # share of the duration after which the pods count as warmed up
+_LONGEST_S = 780.0  # probes stop by themselves after 900 s, which includes their start and end
 
-MetricsByPod = Mapping[str, Mapping[str, float]]  # instance -> name of a figure -> value
+MetricsByPod = Mapping[str, Mapping[str, float]]  # pod -> metric name -> value
 
 
 @dataclass(frozen=True, slots=True)
 class Endurance:
-    """The figures of each instance that tells its memory, soon after the beginning and at the end."""
+    """Metrics of each pod that exports its memory use, after warm-up and at the end."""
 
     early: MetricsByPod
     late: MetricsByPod
 
 
 def watch(world: World, doing: str, seconds: float) -> Endurance:
-    """Customers do this for so long; what they get counts from the moment at which they do it steadily.
-
-    Raises Unknown when that is longer than customers can go on.
-    """
+    """Runs this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown when that is too long."""
     if seconds > _LONGEST_S:
-        raise Unknown(f"customers go on for {_LONGEST_S / 60:g} minutes at most: run a longer watch again and again")
+        raise Unknown(
+            f"the traffic runs for {_LONGEST_S / 60:g} minutes at most: repeat the scenario for a longer soak test"
+        )
     system = world.installation
     traffic.begin(world, customers := system.customers(doing))
     customers.warm_up(world.suite.limits.warm_up)
@@ -59,7 +58,7 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     rows = [
         (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _needs(seen)
     ]
-    attach_table(f"What each instance needed in {seconds:g} s", ["instance", "of", "at first", "at last"], rows)
+    attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
     return seen
 
 
@@ -70,7 +69,7 @@ def _read(system: Installation) -> MetricsByPod:
 
 
 def _needs(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
-    """Instance, what it needs, the unit, how much at first and at last, and the slack; of all that both times tell."""
+    """Yields pod, resource, unit, first value, last value and slack for each metric that is in both readings."""
     for name in sorted(seen.early.keys() & seen.late.keys()):
         for figure, (what, size, unit, slack) in _NEEDS.items():
             if figure in seen.early[name] and figure in seen.late[name]:
@@ -78,16 +77,16 @@ def _needs(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]
 
 
 def needs_no_more() -> ComplaintMatcher[Endurance]:
-    """Matches when every instance has lived on, and needs no more than at first. Raises Unknown when none tells it."""
+    """Matches when no pod restarted or leaked. Raises Unknown when no pod exports its memory use."""
 
     def complaints(seen: Endurance) -> list[str]:
         if not seen.early:
-            raise Unknown(f"no instance tells how much memory it needs ({MEMORY})")
+            raise Unknown(f"no pod exports its memory use ({MEMORY})")
         same = {name for name, late in seen.late.items() if late.get(_BEGUN) == seen.early.get(name, {}).get(_BEGUN)}
-        return [f"{name} did not live to the end" for name in seen.early.keys() - same] + [
+        return [f"{name} was restarted or replaced" for name in seen.early.keys() - same] + [
             f"{name} needs more {what} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
             for name, what, unit, first, last, slack in _needs(seen)
             if last - first > max(slack, _GROWTH * first)
         ]
 
-    return without_complaints("as much of everything at the end as soon after the beginning", complaints)
+    return without_complaints("no growth of memory, file descriptors or threads after warm-up", complaints)

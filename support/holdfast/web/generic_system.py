@@ -1,4 +1,4 @@
-"""A platform of which nothing is known but its profile: a website that anybody may have."""
+"""A system without a binding: a website that is described by its profile alone."""
 
 from __future__ import annotations
 
@@ -11,22 +11,21 @@ from holdfast.scenario.installation import InClusterClient, Installation, entran
 from holdfast.scenario.traffic import Traffic
 from holdfast.web import visitors
 
-_OF_ADDRESSES = str.maketrans("", "", "0123456789.:")  # a host of nothing else is an address, and needs no entrance
+_OF_ADDRESSES = str.maketrans("", "", "0123456789.:")  # a host of only these characters is an IP address
 
 
 class GenericSystem(Installation):
-    """What its customers do is told by the sections of the profile alone."""
+    """An installation whose traffic is defined by the profile's `web` section."""
 
-    version_setting: ClassVar[str] = ""  # nobody tells its instances which version they are
+    version_setting: ClassVar[str] = ""  # no variable passes a version to its pods
 
     def customers(self, doing: str) -> Traffic:
-        """See Installation."""
         if doing not in visitors.DOING:
             return super().customers(doing)
         return visitors.come(self, doing)
 
     def unserved(self) -> list[str]:
-        """See Installation: the page that customers look at, where anything is promised of it."""
+        """See Installation: requests the profile's page, if the profile promises `web`."""
         if not (self.profile.web and "web" in self.profile.promises):
             return []
         wrong = visitors.wrong_with(visitors.open_page(self.website, self.profile.site), self.profile.site)
@@ -34,7 +33,7 @@ class GenericSystem(Installation):
 
     @cached_property
     def entrances(self) -> Mapping[str, str]:
-        """See Installation. None where customers ask a Service; the name itself where no machine has one."""
+        """See Installation. Empty for a Service URL; the host name itself when no node runs an ingress controller."""
         site = self.profile.site
         if site.service:
             return {}
@@ -47,7 +46,7 @@ class GenericSystem(Installation):
 
     @property
     def ways(self) -> Mapping[str, InClusterClient]:
-        """The way through each entrance, by its name."""
+        """An HTTP client for each ingress address, by name."""
         site = self.profile.site
         bases = {name: f"{site.scheme}://{address}" for name, address in self.entrances.items()}
         if site.service:
@@ -57,5 +56,4 @@ class GenericSystem(Installation):
 
     @cached_property
     def website(self) -> InClusterClient:
-        """See Installation."""
         return next(iter(self.ways.values()))

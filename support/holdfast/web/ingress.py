@@ -1,4 +1,4 @@
-"""The Ingresses that have a website's name, and whether a controller serves them."""
+"""Finds the Ingresses of a website's host, and whether a controller serves them."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from holdfast.scenario.installation import Installation
 
 
 def ingresses_of(system: Installation, site: Web) -> list[Json]:
-    """Those with a rule for its name or for any name; none where customers ask a Service."""
+    """Ingresses with a rule that matches the site's host; none for a Service URL."""
     found = [] if site.service else system.cluster.list("ingresses", system.namespace)
     hosts = [[rule.get("host") or "*" for rule in one["spec"].get("rules") or [{}]] for one in found]
     return [one for one, its in zip(found, hosts, strict=True) if any(fnmatchcase(site.hostname, host) for host in its)]
 
 
 def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = False) -> list[str]:
-    """Those of them that no controller serves.
+    """The site's Ingresses that no controller serves.
 
     `guessing`: also those without a class, and where the IngressClasses may not be listed.
     """
@@ -33,13 +33,13 @@ def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = Fals
 
 
 def unknown_at_entrance(system: Installation, pages: Iterable[Answer]) -> list[str]:
-    """The same, as the cause of answers that an entrance gives to a name that it does not know."""
+    """The unserved Ingresses, if a response is what a controller gives for an unknown host (404 or none)."""
     unknown = any(page.status in (0, 404) for page in pages)
     return unserved_ingresses(system, system.profile.site, guessing=True) if unknown else []
 
 
 def _listed(cluster: Cluster, kind: str, namespace: str | None = None) -> list[Json] | None:
-    """None without the right, which no run demands."""
+    """None when RBAC forbids the list; the permission is optional."""
     try:
         return cluster.list(kind, namespace)
     except ApiError:

@@ -1,4 +1,4 @@
-"""A website visited through every entrance of the cluster, and why one of them leads nowhere."""
+"""Requests a website through every ingress address, and finds out why one of them fails."""
 
 from __future__ import annotations
 
@@ -19,23 +19,23 @@ from holdfast.web.ingress import unknown_at_entrance
 from holdfast.web.observer_blocked import refuse_if_shut_out
 from holdfast.web.visitors import open_page, wrong_with
 
-# Visits at one entrance for each instance that may answer: one that answers wrongly is missed once in e^10 = 22,000.
+# Requests per address and backend pod: one faulty pod is missed once in e^10 = 22,000.
 _VISITS_EACH = 10
 _MOST_VISITS = 100  # it is a quick check
 
 
 @dataclass(frozen=True, slots=True)
 class Visits(Answers):
-    """What customers got who asked for the page under its public address."""
+    """Responses to requests for the site's page at its public URL."""
 
     unserved: ClassVar[str] = "A customer did not get the page of the website"
     site: Web
-    pages: Mapping[str, Answer]  # by the entrance through which it came: the first wrong one, else the slowest
+    pages: Mapping[str, Answer]  # by ingress address: the first wrong response, else the slowest
     causes: Callable[[], Sequence[str]]  # asked only when something was wrong
 
     def trouble(self, limit: float) -> Sequence[str]:
         """See Answers: the right page through each entrance, in time."""
-        found = [] if self.pages else ["nobody asked"]
+        found = [] if self.pages else ["no request was sent"]
         for entrance, page in self.pages.items():
             if wrong := wrong_with(page, self.site):
                 found.append(f"through {entrance}: {wrong}")
@@ -45,12 +45,12 @@ class Visits(Answers):
 
 
 def visit(system: Installation) -> Visits:
-    """Customers ask at each entrance so often that every instance is very likely among those that answer.
+    """Requests the page at each ingress address often enough to hit every pod with high probability.
 
-    Raises Unknown where nobody knows them, or the observer is shut out.
+    Raises Unknown for a system with its own binding, or when the observer is blocked.
     """
     if not isinstance(system, GenericSystem):
-        raise Unknown(f"nobody knows how to visit the website of {system.profile.title}")
+        raise Unknown(f"{system.profile.title} has its own binding, which cannot request its page per address")
     site = system.profile.site
     behind = [len({one.ip for one in system.addresses.arrivals(service)}) for service in _services(system)]
     times = min(_MOST_VISITS, _VISITS_EACH * max([1, *behind]))
@@ -69,10 +69,10 @@ def _worst(way: Way, site: Web, times: int) -> Answer:
 
 
 def _services(system: Installation) -> list[str]:
-    """Those in front of what serves the website; one of the profile that is not there is told by the diagnosis."""
+    """The existing Services of the website's workloads; the diagnosis reports a missing one."""
     there = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
     named = (name for part in system.profile.site.workloads for name in system.addresses.in_front_of(part))
-    asked = system.profile.site.host.partition(":")[0]  # also when its selector fits none of them
+    asked = system.profile.site.host.partition(":")[0]  # included even if its selector matches none of the workloads
     return [name for name in dict.fromkeys([*named, asked]) if name in there]
 
 
@@ -91,9 +91,9 @@ def _strangers(system: Installation) -> list[str]:
 
 
 def _policies(system: Installation) -> list[str]:
-    """Those that decide who may call the first part of the website: what they hold back gets no answer at all."""
+    """NetworkPolicies that select the site's first workload: a request that they drop gets no response at all."""
     return [
-        f"the network policy {policy['metadata']['name']} may keep customers from the {part}"
+        f"the NetworkPolicy {policy['metadata']['name']} may block requests to the {part}"
         for part in system.profile.site.workloads[:1]
         for policy in system.cluster.list("networkpolicies", system.namespace)
         if "Ingress" in policy["spec"].get("policyTypes", ())
@@ -102,10 +102,12 @@ def _policies(system: Installation) -> list[str]:
 
 
 def _nobody_listens(system: Installation) -> list[str]:
-    """Services of the website that lead to nobody, or to ports where nobody accepts a connection."""
+    """Services of the website that have no endpoints, or whose target port refuses connections."""
     called = {service: system.addresses.arrivals(service) for service in _services(system)}
     nowhere = [
-        f"{service} leads nowhere{_unselected(system, service)}" for service, arrivals in called.items() if not arrivals
+        f"{service} has no endpoints{_unselected(system, service)}"
+        for service, arrivals in called.items()
+        if not arrivals
     ]
     return [*nowhere, *unheard(system.observer, [one for arrivals in called.values() for one in arrivals])]
 

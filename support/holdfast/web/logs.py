@@ -1,9 +1,10 @@
-"""What the containers of a system write: can a request be followed by its id, and can a machine read each line?"""
+"""Checks container logs: request IDs can be followed across services, and each line is structured JSON."""
 
 from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
@@ -14,20 +15,20 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.kube import ApiError, Json
 from holdfast.scenario.installation import Installation
 
-WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows
+WRITTEN_S = 10.0  # until a line is readable through the pod log API
 
 
 @dataclass(frozen=True, slots=True)
 class LogFormat:
-    """What was agreed for the lines of a system's own services: JSON objects with these fields."""
+    """The log format of a system's own services: JSON objects with these fields."""
 
-    own: Sequence[str]  # the entries of the profile whose instances write such lines
+    own: Sequence[str]  # the entries of the profile whose pods write such lines
     jobs: Mapping[str, str]  # name -> labels of own pods that belong to no entry, such as those of a migration
-    titles: Mapping[str, str]  # entry -> what its readers call it, where that is not its name
+    titles: Mapping[str, str]  # entry -> display name, where that differs
     fields: Sequence[str]  # of every line
     levels: frozenset[str]
     further_fields: Callable[[str, str], Sequence[str]]  # (entry, event of a line) -> what that line has besides
-    other_lines: Mapping[str, re.Pattern[str]]  # entry -> lines that its program writes in a form of its own
+    other_lines: Mapping[str, re.Pattern[str]]  # entry -> non-JSON lines that are allowed
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,20 +37,20 @@ class LoggedRequest:
 
     id: str
     parts: Sequence[str]  # the entries of the profile whose logs must know it
-    events: Mapping[str, frozenset[str]] = field(default_factory=dict)  # entry -> what must be told under this id
+    events: Mapping[str, frozenset[str]] = field(default_factory=dict)  # entry -> events required under this ID
 
 
 @dataclass(frozen=True, slots=True)
 class LoggedDay:
-    """What a scenario has done, as the logs must know it, and the secrets that it used."""
+    """The requests that a scenario made, which the logs must contain, and the secrets that it used."""
 
     format: LogFormat
-    requests: Mapping[str, LoggedRequest]  # by what was done, such as "a sale"
-    trace: str  # the id that customers sent along
+    requests: Mapping[str, LoggedRequest]  # by description, such as "a sign-in"
+    trace: str  # the trace ID sent with the requests
     secrets: Mapping[str, str] = field(repr=False)  # value, and what it is
-    services: Mapping[str, str] = field(default_factory=dict)  # own entry of the profile -> what its lines call it
-    version: str = ""  # that every line tells; empty: nobody knows it
-    people: Sequence[str] = ()  # whom no line may name
+    services: Mapping[str, str] = field(default_factory=dict)  # entry -> value of the `service` field in its lines
+    version: str = ""  # expected in every line; empty: not checked
+    people: Sequence[str] = ()  # personal names that no line may contain
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +58,7 @@ class ContainerLog:
     """What one container has written."""
 
     part: str  # the entry of the profile, or the pod's name when it belongs to none
-    title: str  # what its readers call it
+    title: str  # display name
     pod: str
     own: bool  # of the system's own services
     text: str = field(repr=False)
@@ -68,9 +69,9 @@ class ContainerLog:
 
 
 def read_logs(system: Installation, agreed: LogFormat) -> list[ContainerLog]:
-    """The whole logs of every pod of the namespace, of the present containers and of those before.
+    """The full logs of every pod in the namespace, including previous containers.
 
-    Raises Unknown when one of the system's cannot be read; that of a stranger is passed over.
+    Raises Unknown when a log of the system cannot be read; other pods' unreadable logs are skipped.
     """
     parts = {pod.name: part for part in system.profile.entries for pod in system.parts.pods(part)}
     for job, labels in agreed.jobs.items():
@@ -92,7 +93,7 @@ def _texts(system: Installation, body: Json, needed: bool) -> Iterator[str]:
             if status.get("restartCount"):
                 yield system.cluster.logs(system.namespace, name, status["name"], previous=True)
         except ApiError as error:
-            if needed and error.status not in (400, 404):  # not begun yet, or its log of before is gone
+            if needed and error.status not in (400, 404):  # not started yet, or the previous log is gone
                 raise Unknown(f"the log of {name} cannot be read: {error}") from error
 
 
@@ -107,9 +108,9 @@ def parsed(line: str) -> Mapping[str, Any]:
 
 @dataclass(frozen=True, slots=True)
 class FollowedRequests:
-    """Where the logs know each request, and what they tell of it."""
+    """The services and events under which each request ID was found."""
 
-    known: Mapping[str, Mapping[str, set[str]]]  # what was done -> entry -> events under its id
+    known: Mapping[str, Mapping[str, set[str]]]  # what was done -> entry -> events under its ID
     traced: bool
 
     def __str__(self) -> str:
@@ -131,12 +132,12 @@ def follow(system: Installation, day: LoggedDay) -> FollowedRequests:
 
 
 def follower_of(system: Installation, day: LoggedDay) -> Callable[[Deadline], FollowedRequests]:
-    """The way to look for them again: a line may be late."""
+    """An observation for `eventually`: a line may be written late."""
     return lambda _: follow(system, day)
 
 
 def can_be_followed(day: LoggedDay) -> ComplaintMatcher[FollowedRequests]:
-    """Matches when every service that has to do with a request knows it by its id."""
+    """Matches when every service that has to do with a request knows it by its ID."""
     titles = day.format.titles
 
     def complaints(found: FollowedRequests) -> list[str]:
@@ -144,23 +145,23 @@ def can_be_followed(day: LoggedDay) -> ComplaintMatcher[FollowedRequests]:
         for what, request in day.requests.items():
             known = found.known.get(what, {})
             missing += [
-                f"{what} cannot be found in the log of {titles.get(part, part)} under its number"
+                f"{what} cannot be found in the log of {titles.get(part, part)} under its request ID"
                 for part in sorted(set(request.parts) - set(known))
             ]
             for part, events in request.events.items():
                 lacking = events - known.get(part, events)
-                missing += [f"{part}: {', '.join(sorted(lacking))} without the number of {what}"] if lacking else []
-        return missing + ([] if found.traced else ["the trace that a customer sends is not in the logs"])
+                missing += [f"{part}: {', '.join(sorted(lacking))} without the request ID of {what}"] if lacking else []
+        return missing + ([] if found.traced else ["the trace ID sent with the request is not in the logs"])
 
-    return without_complaints("each request found by its number in every service that it went through", complaints)
+    return without_complaints("each request found by its ID in every service that it went through", complaints)
 
 
 def name_nobody(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
-    """Matches logs without the people of a day. Raises Unknown when they do not even know what these people did."""
+    """Matches logs without the scenario's personal names. Raises Unknown when its requests are not in them."""
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
         if not day.people or not all(any(one.id in log.text for log in logs) for one in day.requests.values()):
-            raise Unknown("what the customers did is not in the logs, so nothing can be said of their names")
+            raise Unknown("the scenario's requests are not in the logs, so the absence of names proves nothing")
         named = [log for log in logs if any(person in log.text for person in day.people)]
         return [f"a customer is named in the log of the {log.title} ({log.pod})" for log in named]
 
@@ -176,17 +177,16 @@ def have_the_agreed_fields(day: LoggedDay) -> ComplaintMatcher[Sequence[Containe
         silent = sorted(set(services) - {log.part for log in own if log.text.strip()})
         if silent:
             raise Unknown(f"no line of {', '.join(silent)} could be read")
-        found: dict[str, int] = {}
+        found: Counter[str] = Counter()
         for log in own:
             for line in log.lines():
-                for text in _wrong_fields(agreed, log, line, version, services.get(log.part, "")):
-                    found[text] = found.get(text, 0) + 1
+                found.update(_wrong_fields(agreed, log, line, version, services.get(log.part, "")))
         return [f"{text} ({times} lines)" for text, times in found.items()]
 
     return without_complaints("every line with the agreed fields", complaints)
 
 
-_BEGINNING = 20  # characters of a line by which somebody finds it
+_BEGINNING = 20  # characters of a line that are quoted
 
 
 def _wrong_fields(agreed: LogFormat, log: ContainerLog, line: str, version: str, service: str) -> list[str]:
@@ -200,7 +200,7 @@ def _wrong_fields(agreed: LogFormat, log: ContainerLog, line: str, version: str,
     truths = {"pod": log.pod, "service": service, "version": version}
     found += [f"{name}: {key} is not {value}" for key, value in truths.items() if value and told.get(key) != value]
     found += [] if told.get("level") in agreed.levels else [f"{name}: {told.get('level')} is no level"]
-    return found + ([] if _is_moment(told.get("ts")) else [f"{name}: a line without a moment"])
+    return found + ([] if _is_moment(told.get("ts")) else [f"{name}: a line without a timestamp with time zone"])
 
 
 def _is_moment(text: Any) -> bool:

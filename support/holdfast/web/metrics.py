@@ -1,4 +1,4 @@
-"""The counters of every instance beside what was served: risen by exactly that, and never gone back."""
+"""Checks that Prometheus counters rise by exactly the traffic served and never decrease."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import pairwise
+from itertools import chain, pairwise
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
@@ -15,14 +15,14 @@ from holdfast.scenario.workloads import Pod
 
 _LINE = re.compile(r"^(?P<name>[a-zA-Z_:][\w:]*)(?:\{(?P<labels>.*)\})? (?P<value>\S+)$")
 _LABEL = re.compile(r'(\w+)="((?:[^"\\]|\\.)*)"')
-_READINGS = 3  # readings of each instance straight after each other: each may come from another process
-_TOTAL = ("_total", "_count", "_bucket", "_sum")  # endings of what may only rise
+_READINGS = 3  # consecutive scrapes per pod: each may hit a different worker process
+_TOTAL = ("_total", "_count", "_bucket", "_sum")  # suffixes of monotonic series
 
 Reading = Mapping[tuple[str, str], float]  # counter and its labels
 
 
 def read_text(text: str) -> Reading:
-    """The counters of one page; gauges are left out, and so is when a counter was made."""
+    """The counters of one scrape, without gauges and `_created` series."""
     types: dict[str, str] = {}
     found: dict[tuple[str, str], float] = {}
     for line in text.splitlines():
@@ -38,17 +38,16 @@ def read_text(text: str) -> Reading:
 
 
 def read_series(text: str) -> Reading:
-    """Every figure of one page, gauges too."""
+    """Every series of one scrape, including gauges."""
     matches = filter(None, map(_LINE.match, text.splitlines()))
     return {(match["name"], match["labels"] or ""): float(match["value"]) for match in matches}
 
 
 def figures_of(system: Installation, part: str, pod: Pod) -> Mapping[str, float]:
-    """Every figure of an instance by its name, added up over its labels. Raises Unknown when it tells none."""
+    """A pod's metrics by name, summed over their labels. Raises Unknown when the scrape fails."""
     found: Counter[str] = Counter()
-    for line in _page(system, part, pod).splitlines():
-        if match := _LINE.match(line):
-            found[match["name"]] += float(match["value"])  # type: ignore[assignment]
+    for match in filter(None, map(_LINE.match, _page(system, part, pod).splitlines())):
+        found[match["name"]] += float(match["value"])  # type: ignore[assignment]
     return found
 
 
@@ -66,23 +65,23 @@ def labels_of(text: str) -> Mapping[str, str]:
 
 @dataclass(frozen=True, slots=True)
 class ExpectedRise:
-    """So much of one kind was served, and the counter that must have risen by it."""
+    """A number of requests of one kind, and the counter that must have risen by it."""
 
-    what: str  # for the reader, such as "answered sales"
+    what: str  # display name, such as "answered requests"
     number: int
     counter: str
-    counts: Callable[[Mapping[str, str]], bool] = lambda _: True  # whether a line with these labels is about it
+    counts: Callable[[Mapping[str, str]], bool] = lambda _: True  # selects series by their labels
 
 
 @dataclass(frozen=True, slots=True)
 class CountedTraffic:
-    """What was served, and what every instance counted meanwhile, reading by reading."""
+    """The traffic served, and every pod's scrapes during it."""
 
     served: Sequence[ExpectedRise]
-    readings: Mapping[str, Sequence[Reading]]  # by instance, in order
+    readings: Mapping[str, Sequence[Reading]]  # by pod, in order
 
     def risen(self, one: ExpectedRise) -> float:
-        """By how much its counter has risen over all instances."""
+        """By how much its counter has risen over all pods."""
         return sum(_sum(all_[-1], one) - _sum(all_[0], one) for all_ in self.readings.values())
 
     def __str__(self) -> str:
@@ -95,25 +94,19 @@ def _sum(reading: Reading, served: ExpectedRise) -> float:
 
 
 def read_while(system: Installation, part: str, work: Iterable[object]) -> Mapping[str, Sequence[Reading]]:
-    """The counters of every instance of a workload before, between and after pieces of work, done one by one.
+    """Scrapes every pod of a workload before, between and after the items of `work`.
 
-    Raises Unknown when instances came or went: then nothing can be compared.
+    Raises Unknown when pods were replaced or restarted, which resets their counters.
     """
     pods = system.parts.ready_pods(part)
     readings: dict[str, list[Reading]] = {pod.name: [] for pod in pods}
-    _read_all(system, part, pods, readings)
-    for _ in work:
-        _read_all(system, part, pods, readings)
-    _read_all(system, part, pods, readings)
+    for _ in chain([None], work, [None]):
+        for pod in pods:
+            readings[pod.name] += [read_text(_page(system, part, pod)) for _ in range(_READINGS)]
     now = system.parts.ready_pods(part)
     if {(pod.uid, pod.restarts) for pod in now} != {(pod.uid, pod.restarts) for pod in pods}:
-        raise Unknown(f"instances of the {part} came or went while their counters were compared")
+        raise Unknown(f"pods of the {part} were replaced or restarted while their counters were compared")
     return readings
-
-
-def _read_all(system: Installation, part: str, pods: Sequence[Pod], readings: Mapping[str, list[Reading]]) -> None:
-    for pod in pods:
-        readings[pod.name] += [read_text(_page(system, part, pod)) for _ in range(_READINGS)]
 
 
 def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
@@ -121,7 +114,7 @@ def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
 
     def complaints(counted: CountedTraffic) -> list[str]:
         if not counted.readings:
-            raise Unknown("no instance was ready to be read")
+            raise Unknown("no pod was ready to be scraped")
         risen = [(one, counted.risen(one)) for one in counted.served]
         return [
             f"counters differ from the traffic served: {one.what} rose by {by:g} instead of {one.number}"
@@ -133,7 +126,7 @@ def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
 
 
 def never_go_back() -> ComplaintMatcher[CountedTraffic]:
-    """Matches readings of which none of an instance is lower than an earlier one, and none has lost a counter."""
+    """Matches when no counter of any pod decreased or disappeared between scrapes."""
 
     def complaints(counted: CountedTraffic) -> list[str]:
         found = []
@@ -149,7 +142,7 @@ def never_go_back() -> ComplaintMatcher[CountedTraffic]:
                 found.append(f"counters of {pod} went back {back.total()} times, {name} {times} times")
         few = [pod for pod, all_ in counted.readings.items() if len(all_) < 2]  # nothing to compare with
         if few or not counted.readings:
-            raise Unknown(f"too few readings of {', '.join(few) or 'every instance'}")
+            raise Unknown(f"too few readings of {', '.join(few) or 'every pod'}")
         return found
 
-    return without_complaints("no reading lower than an earlier one of the same instance", complaints)
+    return without_complaints("no reading lower than an earlier one of the same pod", complaints)

@@ -1,4 +1,4 @@
-"""Whether it is only the observer that does not get to a website: then nothing is known of its customers."""
+"""Tells a blocked observer (NetworkPolicy, service mesh, DNS, firewall) from a website that is down."""
 
 from __future__ import annotations
 
@@ -16,23 +16,23 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.installation import Installation
 from holdfast.web.ingress import unserved_ingresses
 
-if TYPE_CHECKING:  # the system knows its customers
+if TYPE_CHECKING:  # avoids an import cycle
     from holdfast.web.generic_system import GenericSystem
 
 _ROLE = {"holdfast.dev/role": "observer"}
 _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
 _RULE = f"{{from: [{{namespaceSelector: {{matchLabels: {{{_NAME}: {NAMESPACE}}}}}}}]}}"  # that lets the observer in
 _SIDECARS = ("istio-proxy", "linkerd-proxy")
-_AGAIN = 10  # further requests at each entrance: one that is answered shows that the observer gets in
+_AGAIN = 10  # retries per ingress address: a single response shows that the observer gets in
 _CUT = re.compile(r"reset|line was cut", re.IGNORECASE)  # as a mesh that demands mutual TLS ends a plain connection
 _DROPPED = re.compile(r"not connected: (time is over|.*(unreachable|no route|\[Errno (101|113)\]))", re.IGNORECASE)
 _UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
 
 
 def refuse_if_shut_out(system: GenericSystem, pages: Collection[Answer]) -> None:
-    """Raises Unknown with the remedy when these answers, one for each entrance, may be the observer's trouble alone.
+    """Raises Unknown with the remedy when these responses, one per address, suggest that only the observer is blocked.
 
-    A Service without endpoints or an Ingress without a controller turns customers away, too, and is left to the caller.
+    A Service without endpoints or an Ingress without a controller fails real clients, too, and is left to the caller.
     """
     site = system.profile.site
     if not pages or any(map(_got_in, pages)) or _leads_nowhere(system):
@@ -61,17 +61,16 @@ def _leads_nowhere(system: Installation) -> bool:
 
 
 def _by_policy(system: Installation) -> str:
-    """A NetworkPolicy on the observer's own way. Behind an ingress controller, one shuts out the customers, too."""
+    """A NetworkPolicy that blocks only the observer. One behind an ingress controller blocks real clients, too."""
     for pod in _asked(system):
-        labels = pod["metadata"].get("labels") or {}
-        ruling = _ruling(system.cluster.list("networkpolicies", system.namespace), "Ingress", labels)
+        ruling = _ruling(system.cluster.list("networkpolicies", system.namespace), "Ingress", _of(pod))
         rules = [rule for one in ruling for rule in one["spec"].get("ingress") or []]
         if ruling and not any(_admits_observer(system, rule) for rule in rules):
             return (
                 f"The NetworkPolicy {_names(ruling)} in {system.namespace} does not let it in. Add one with the same "
                 f"podSelector and `ingress: [{_RULE}]`."
             )
-    with contextlib.suppress(ApiError):  # no run demands the right to list these
+    with contextlib.suppress(ApiError):  # this RBAC permission is optional
         ruling = _ruling(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _ROLE)
         if ruling and not any(not rule for one in ruling for rule in one["spec"].get("egress") or []):
             return (
@@ -81,7 +80,7 @@ def _by_policy(system: Installation) -> str:
 
 
 def _asked(system: Installation) -> list[Json]:
-    """The pods to which the observer itself connects: those behind the Service, if customers ask one."""
+    """The pods that the observer connects to directly: the Service's endpoints, if the URL is a Service."""
     name = system.profile.site.service
     behind = {one.ip for one in system.addresses.arrivals(name)} if name else set()
     pods = system.cluster.list("pods", system.namespace) if behind else []
@@ -98,7 +97,7 @@ def _names(policies: Collection[Json]) -> str:
 
 
 def _admits_observer(system: Installation, rule: Json) -> bool:
-    """On whichever port: a rule that lets it in on the wrong one lets customers in on the wrong one, too."""
+    """Ignores ports: a rule with the wrong port blocks real clients, too."""
     if not rule.get("from"):
         return True
     home = system.cluster.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}
@@ -112,15 +111,11 @@ def _of(pod: Json) -> Json:
 
 def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
     if block := peer.get("ipBlock"):
-        address = pod.get("status", {}).get("podIP")
-        inside = [ip_address(address) in ip_network(one, strict=False) for one in _ranges(block)] if address else []
+        address, ranges = pod.get("status", {}).get("podIP"), [block["cidr"], *(block.get("except") or [])]
+        inside = [ip_address(address) in ip_network(one, strict=False) for one in ranges] if address else []
         return inside[:1] == [True] and not any(inside[1:])
     spaces = peer.get("namespaceSelector")  # without one, it means pods of the policy's own namespace
     return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, _of(pod))
-
-
-def _ranges(block: Json) -> list[str]:
-    return [block["cidr"], *(block.get("except") or [])]
 
 
 def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
@@ -135,7 +130,7 @@ def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
 
 
 def _on_the_way(system: Installation, pages: Collection[Answer]) -> str:
-    """A refused connection is an answer of the other side; silence and an unknown name are none."""
+    """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
     site = system.profile.site
     if not site.service and all(_UNRESOLVED.search(page.error) for page in pages):
         return (
@@ -144,7 +139,7 @@ def _on_the_way(system: Installation, pages: Collection[Answer]) -> str:
         )
     if all(_DROPPED.search(page.error) or _UNRESOLVED.search(page.error) for page in pages):
         return (
-            f"No connection came about ({next(iter(pages)).error}). Let pods of the namespace {NAMESPACE} through "
-            "every firewall and network policy on the way, or name an `address` in the profile that they reach."
+            f"No connection was established ({next(iter(pages)).error}). Let pods of the namespace {NAMESPACE} through "
+            "every firewall and NetworkPolicy on the way, or name an `address` in the profile that they reach."
         )
     return ""

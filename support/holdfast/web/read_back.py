@@ -1,4 +1,4 @@
-"""What customers were told is done, looked for again through the website itself: by the template of the profile."""
+"""Reads acknowledged writes back through the website, using the profile's `write` template."""
 
 from __future__ import annotations
 
@@ -20,47 +20,47 @@ from holdfast.scenario.installation import InClusterClient
 from holdfast.scenario.world import World
 
 _NAME = "{id}"
-_TRIED, _NEVER = "tried1", "never1"  # instead of the six digits of a number: no name is a part of another
-_DONE = (200, 201, 202, 204)  # statuses that tell a customer that it is done
-_GONE = (*_DONE, 404, 410)  # and that it is not there any more
-_AT_ONCE = 8  # questions at the same time: reading back must not be a load
-_PIECE = 200  # answers that travel together
-_SHOWN_S = 10.0  # seconds until a page may show what was confirmed
+_TRIED, _NEVER = "tried1", "never1"  # replace the six-digit sequence number, so that no name contains another
+_DONE = (200, 201, 202, 204)  # statuses that acknowledge a write
+_GONE = (*_DONE, 404, 410)  # statuses that acknowledge a delete
+_AT_ONCE = 8  # concurrent requests: reading back must not be a load test
+_PIECE = 200  # requests per batch
+_SHOWN_S = 10.0  # until an acknowledged write must be visible
 
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """Things with names of the suite's own, or with those that the website gave them."""
+    """Writes records through a website and reads them back, by holdfast's names or by the IDs it returns."""
 
     way: InClusterClient
     template: Write
     ledger: str
-    # How often a page has the name of a thing that was written once, and of one that nobody has written: a page may
-    # repeat the name that it was asked for.
+    # Occurrences of a name in the page for a record written once, and for one never written: a page may echo the
+    # name that was requested.
     once: int = 1
     never: int = 0
-    tried: str = ""  # what the first of them is called, which was written to see whether all this works
+    tried: str = ""  # name of the trial record
 
     def probe(self, name: str, rate: float) -> WriteProbe:
-        """Writes something new with each attempt."""
-        call, told = self._call("{seq}"), {"id": self.template.id} if self.template.id else {}
+        """A probe that writes a new record with each attempt."""
+        call, fields = self._call("{seq}"), {"id": self.template.id} if self.template.id else {}
         headers = {"Host": self.way.host}
         urls = [self.way.base + call.path]
-        return WriteProbe(name, rate, urls, headers, call.body, told, self.ledger, done=_DONE, method=call.method)
+        return WriteProbe(name, rate, urls, headers, call.body, fields, self.ledger, done=_DONE, method=call.method)
 
     def try_out(self) -> Written:
-        """The same, once one thing was written and found. Raises Unknown when that does not work."""
+        """Writes and reads back a trial record, and returns a calibrated copy. Raises Unknown when that fails."""
         call = self._call(_TRIED)
         answer = self.way.ask(call)
         if answer.status not in _DONE or (self.template.id and answer.told(self.template.id) is None):
             why = cause_of(answer) if answer.status not in _DONE else f"the answer has no {self.template.id}"
-            raise Unknown(f"a customer cannot write, and nothing was broken on purpose: {call.path}: {why}")
+            raise Unknown(f"a write fails before any fault is injected: {call.path}: {why}")
         tried = str(answer.told(self.template.id)) if self.template.id else self._made(_TRIED)
         nobody = self._made(_NEVER)
         never = self._sights(self._send("GET", [self.template.read.replace(_NAME, nobody)])[0], nobody)
 
         def complaints(once: int) -> list[str]:
-            return [] if once > never else [f"{self.template.read} shows it as often as what nobody has written"]
+            return [] if once > never else [f"{self.template.read} shows it as often as a name that was never written"]
 
         shown: ComplaintMatcher[int] = without_complaints("what was written", complaints)
         reason = "Something that was just confirmed cannot be found again, and nothing was broken on purpose"
@@ -78,35 +78,34 @@ class Written:
             yield from [StoredRow(attempt.probe, attempt.seq, attempt.checksum)] * times
 
     def remove(self, attempts: Sequence[Attempt]) -> None:
-        """Takes everything away again. Raises Unknown when something stays."""
+        """Deletes the records. Raises Unknown when one cannot be deleted."""
         names = [self.tried, *filter(None, map(self._name, attempts))]
         paths = [self.template.remove.replace(_NAME, name) for name in names]
-        # One after the other: a website may refuse changes of one list that come at the same moment.
+        # Sequentially: a website may refuse concurrent changes to one list.
         staying = [one for one in self._send("DELETE", paths, at_once=1) if one.status not in _GONE]
         if staying:
-            raise Unknown(f"{len(staying)} things that customers have written could not be removed: {staying[0]}")
+            raise Unknown(f"{len(staying)} written records could not be deleted: {staying[0]}")
 
     def _call(self, number: str) -> Call:
-        """How the thing with this number is written."""
+        """The request that writes the record with this number."""
         name, template = self._made(number), self.template
         body = json.loads(json.dumps(template.body).replace(_NAME, name))
         return Call(template.method, template.path.replace(_NAME, name), body)
 
     def _made(self, number: str) -> str:
-        """A name of the suite's own."""
         return f"{self.ledger}-{number}"
 
     def _name(self, attempt: Attempt) -> str:
-        """What it is called; empty when only the website knows it, which has not told."""
+        """The record's name; empty when the website assigns IDs and did not return one."""
         return attempt.facts.get("id", "") if self.template.id else self._made(f"{attempt.seq:06d}")
 
     def _read(self, names: Sequence[str]) -> Sequence[Answer]:
-        """The page of each thing; where one page shows all, that one."""
+        """The page of each record; a shared URL is fetched once."""
         paths = [self.template.read.replace(_NAME, name) for name in names]
         pages = dict(zip(dict.fromkeys(paths), self._send("GET", list(dict.fromkeys(paths))), strict=True))
         for answer in pages.values():
             if answer.status in (0, 401, 403, 429) or answer.status >= 500:  # it says nothing of what is there
-                raise Unknown(f"what customers have written could not be read: {answer}")
+                raise Unknown(f"the written records could not be read: {answer}")
         return [pages[path] for path in paths]
 
     def _send(self, method: str, paths: Sequence[str], at_once: int = _AT_ONCE) -> list[Answer]:
@@ -115,24 +114,24 @@ class Written:
         return [answer for piece in pieces for answer in self.way.send_all(piece, at_once)]
 
     def _sights(self, answer: Answer, name: str) -> int:
-        """How often a page has a name. One that the website gave may be a number, and that stands for other things."""
+        """Occurrences of a name in a page. An assigned ID may occur by chance, so any 200 counts once."""
         if answer.status != 200:  # the only status of a page
             return 0
         return 1 if self.template.id else answer.text.count(name)
 
 
 def try_out(way: InClusterClient, template: Write, ledger: str) -> Written:
-    """How customers write, once it was seen to work. Raises Unknown when it does not."""
+    """A writer whose trial record was read back. Raises Unknown when that fails."""
     return Written(way, template, ledger).try_out()
 
 
 def read(incident: Incident) -> LedgerVerdict:
-    """What customers were told beside what the website shows. Raises Unknown when they have written nothing."""
+    """Compares acknowledged writes with what the website shows. Raises Unknown when there was no write traffic."""
     traffic = incident.traffic
     incident.stop_all()
     rows = traffic.listed()
     if rows is None:
-        raise Unknown("nobody was writing, so nothing was confirmed that could be looked for")
+        raise Unknown("there was no write traffic, so there are no acknowledged writes to look for")
     return compare(traffic.attempts(traffic.writers[0]), rows, "the website", incident.fault)
 
 
@@ -145,14 +144,14 @@ def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
             return []
         if verdict.kind != "broken":
             raise Unknown(str(verdict))
-        missing = [f"confirmed things are missing: {len(read_back.lost)}"] if read_back.lost else []
+        missing = [f"acknowledged writes are missing: {len(read_back.lost)}"] if read_back.lost else []
         return [*missing, str(read_back)]
 
-    return without_complaints("everything that was confirmed there once, and nothing else", complaints)
+    return without_complaints("every acknowledged write there once, and nothing else", complaints)
 
 
 def demand_all_there(world: World) -> None:
-    """Raises Broken unless the website comes to show everything that was confirmed to customers, exactly once."""
+    """Raises Broken unless the website eventually shows every acknowledged write exactly once."""
     reason = "Something that was confirmed to a customer is missing, or there twice"
     there = is_all_there(world.incident.traffic.needed_writes)
     world.eventually(lambda _: read(world.incident), there, _SHOWN_S, reason, must_take_it=True)

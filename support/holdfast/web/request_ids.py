@@ -1,4 +1,4 @@
-"""The numbers by which support follows a request: they come back with each answer, and stand in the logs."""
+"""Checks that request IDs are echoed in responses and written to the logs."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from holdfast.report.redaction import spellings
 from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
+from holdfast.web.logs import WRITTEN_S
 from holdfast.web.request_logs import know_every_question, read_request_logs
 
-_NUMBERS = ("x-request-id", "x-correlation-id")  # of the request, and of all that belongs to one purpose
-_WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows; usually well below one
-_RECENT_S = 120  # seconds of log that are read: a scenario's requests are younger
-_TELLING = 40  # characters of an old number: a log may have shortened it
+_ID_HEADERS = ("x-request-id", "x-correlation-id")
+_RECENT_S = 120  # of log that are read: a scenario's requests are younger
+_TELLING = 40  # leading characters of an ID that are searched for: a log may truncate it
 
 
 def keep_their_numbers() -> ComplaintMatcher[Requests]:
-    """Matches when each answer brings back the numbers of its own request."""
+    """Matches when each response echoes the IDs of its request."""
 
     def complaints(asked: Requests) -> list[str]:
         wrong = [
@@ -30,13 +30,13 @@ def keep_their_numbers() -> ComplaintMatcher[Requests]:
             for name, told in _told(answer).items()
             if told != answer.sent_id
         ]
-        return wrong if asked.answers else ["nobody asked"]
+        return wrong if asked.answers else ["no request was sent"]
 
-    return without_complaints("the numbers of its own request with each answer", complaints)
+    return without_complaints("each response with the IDs of its own request", complaints)
 
 
 def get_new_numbers() -> ComplaintMatcher[Requests]:
-    """Matches when each answer brings numbers that are not those of its request."""
+    """Matches when each response has IDs other than those sent."""
 
     def complaints(asked: Requests) -> list[str]:
         wrong = [
@@ -45,31 +45,31 @@ def get_new_numbers() -> ComplaintMatcher[Requests]:
             for name, told in _told(answer).items()
             if told in ("", answer.sent_id)
         ]
-        return wrong if asked.answers else ["nobody asked"]
+        return wrong if asked.answers else ["no request was sent"]
 
-    return without_complaints("new numbers with each answer", complaints)
+    return without_complaints("new request IDs in each response", complaints)
 
 
 def _told(answer: Answer) -> Mapping[str, str]:
-    return {name: answer.headers.get(name, "") for name in _NUMBERS}
+    return {name: answer.headers.get(name, "") for name in _ID_HEADERS}
 
 
 def demand_logged(world: World, part: str) -> None:
-    """Raises Broken unless the logs of a workload come to know each of the latest requests."""
+    """Raises Broken unless each of the latest requests appears in the workload's logs."""
     system, asked = world.installation, world.things.latest(Requests)
     reason = f"A request is not in the log of the {part}"
-    world.eventually(lambda _: read_request_logs(system, asked, [part]), know_every_question(), _WRITTEN_S, reason)
+    world.eventually(lambda _: read_request_logs(system, asked, [part]), know_every_question(), WRITTEN_S, reason)
 
 
 def demand_forgotten(world: World) -> None:
-    """Raises Broken when the number that a request came with stands in any log, in which its new one is found."""
+    """Raises Broken when a rejected request ID is in any log, once its replacement has been logged."""
     demand_logged(world, world.installation.application)
     sent = {answer.sent_id for answer in world.things.latest(Requests).answers}
     expect(_read(world.installation), hold_none_of(sent), "A number that nobody can use is in the logs")
 
 
 def _read(system: Installation) -> Mapping[str, str]:
-    """What every instance has written lately."""
+    """The recent log of every pod."""
     pods = {
         pod.name: system.profile.entry(part) for part in system.profile.workloads for pod in system.parts.pods(part)
     }
@@ -80,12 +80,12 @@ def _read(system: Installation) -> Mapping[str, str]:
 
 
 def hold_none_of(numbers: Collection[str]) -> ComplaintMatcher[Mapping[str, str]]:
-    """Matches logs without these numbers in any spelling."""
+    """Matches logs without these IDs in any encoding."""
     forms = {form for number in numbers for form in spellings(number[:_TELLING])}
 
     def complaints(logs: Mapping[str, str]) -> list[str]:
         if not forms or not any(logs.values()):
-            raise Unknown("there is no number to look for, or no log could be read")
-        return [f"the number is in the log of {pod}" for pod, text in logs.items() if any(one in text for one in forms)]
+            raise Unknown("there is no request ID to look for, or no log could be read")
+        return [f"the ID is in the log of {pod}" for pod, text in logs.items() if any(one in text for one in forms)]
 
-    return without_complaints("no such number in any log", complaints)
+    return without_complaints("no such request ID in any log", complaints)

@@ -1,4 +1,4 @@
-"""Questions with an id, and the logs of the parts in which that id must, or must not, be found again."""
+"""Sends requests with IDs, and checks in which workloads' logs those IDs appear."""
 
 from __future__ import annotations
 
@@ -16,27 +16,25 @@ from holdfast.kube import ApiError
 from holdfast.scenario.inspection_results import Answers, Requests
 from holdfast.scenario.installation import Installation, Versions
 from holdfast.scenario.world import World
+from holdfast.web.logs import WRITTEN_S
 
-_WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows; usually well below one
-_UNSEEN_S = 2.0  # seconds for which a question must stay unseen: a line that is to come has come by then
-_RECENT_S = 120  # seconds of log that are read: a scenario's questions are younger
-_LINES_EACH = 2  # lines of one part about one request at most: a call that fails is repeated once
-_HEALTH = "/health/"
-_NOT_FOUND = 404
+_UNSEEN_S = 2.0  # for which an ID must stay absent: any line has been written by then
+_RECENT_S = 120  # of log that are read: a scenario's requests are younger
+_LINES_EACH = 2  # lines per workload and request at most: a failed call is retried once
 _MARK = "HTTP_STATUS:"
 
 
 @dataclass(frozen=True, slots=True)
 class CustomerRequests(Requests):
-    """Questions that were asked, by id."""
+    """Requests that were sent, each with its ID."""
 
-    unserved: ClassVar[str] = "A customer did not reach the shop"
+    unserved: ClassVar[str] = "A customer did not reach the system"
     answers: Sequence[Answer]
-    known_to: Sequence[str] = ()  # parts that they must reach; empty: all behind the entrance
+    known_to: Sequence[str] = ()  # workloads that they must reach; empty: all behind the Ingress
 
     def trouble(self, limit: float) -> Sequence[str]:
         """See Answers: each answered 200 "ok" by the application, in time."""
-        found = [] if self.answers else ["nobody asked"]
+        found = [] if self.answers else ["no request was sent"]
         for answer in self.answers:
             if answer.status != 200 or answer.told("status") != "ok":
                 found.append(str(answer))
@@ -45,20 +43,20 @@ class CustomerRequests(Requests):
         return found
 
     def __str__(self) -> str:
-        return f"{len(self.answers)} questions, answered {sorted({answer.status for answer in self.answers})}"
+        return f"{len(self.answers)} requests, answered {sorted({answer.status for answer in self.answers})}"
 
 
 def ask_from_the_front(system: Installation) -> CustomerRequests:
-    """The health page under its internal name, on each published port, asked by an instance of the front.
+    """Requests the health page on each port of the backend's Service, from a pod of the front workload.
 
-    Raises Unknown when no instance of the front is ready.
+    Raises Unknown when no such pod is ready.
     """
     front, *_, serving = system.profile.site.workloads
     pods, container = system.parts.ready_pods(front), system.profile.entry(front).container
     if not pods:
-        raise Unknown(f"no ready instance of the {front} can ask")
+        raise Unknown(f"the {front} has no ready pod to send the request from")
     ((service, ports),) = system.profile.entry(serving).services.items()
-    urls = [f"http://{service}:{port}{_HEALTH}" for port in sorted(ports)]
+    urls = [f"http://{service}:{port}{system.version_page}" for port in sorted(ports)]
     return CustomerRequests([_curl(system, pods[0].name, container, url) for url in urls], [serving])
 
 
@@ -73,56 +71,55 @@ def _curl(system: Installation, pod: str, container: str, url: str) -> Answer:
 
 
 def open_as_customers(system: Installation, number: int, host: str = "") -> CustomerRequests:
-    """So many customers ask the public entrance, one after the other, for its own name or for another one."""
+    """Sends `number` sequential requests through the Ingress, with the site's Host header or another one."""
     batch = f"hf-{system.run}-{secrets.token_hex(3)}"
     name = {"Host": host} if host else {}
-    return CustomerRequests(
-        [system.way.send("GET", _HEALTH, headers={"X-Request-ID": f"{batch}-{i:03}", **name}) for i in range(number)]
-    )
+    headers = [{"X-Request-ID": f"{batch}-{i:03}", **name} for i in range(number)]
+    return CustomerRequests([system.way.send("GET", system.version_page, headers=one) for one in headers])
 
 
 def find_nobody() -> ComplaintMatcher[CustomerRequests]:
-    """Matches when everybody was told that there is nothing under this name."""
+    """Matches when every response is a 404."""
 
     def complaints(asked: CustomerRequests) -> list[str]:
-        found = [str(answer) for answer in asked.answers if answer.status != _NOT_FOUND]
-        return found if asked.answers else ["nobody asked"]
+        found = [str(answer) for answer in asked.answers if answer.status != 404]
+        return found if asked.answers else ["no request was sent"]
 
-    return without_complaints("every question answered with 404", complaints)
+    return without_complaints("every request answered with 404", complaints)
 
 
 def come_from(installed: Versions | None) -> ComplaintMatcher[CustomerRequests]:
-    """Matches when every answer tells the version that was delivered. Raises Unknown when nobody knows it."""
+    """Matches when every response reports the installed version. Raises Unknown when that is not known."""
 
     def complaints(asked: CustomerRequests) -> list[str]:
         if installed is None or not asked.answers:
-            raise Unknown("nobody tells which version is installed, or which one answers")
+            raise Unknown("the installed version is not known, or no response reports one")
         told = [(answer.path, answer.told("version")) for answer in asked.answers]
         wrong = [(path, version) for path, version in told if version != installed.delivered]
-        return [f"{path} tells version {version}, installed is {installed.delivered}" for path, version in wrong]
+        return [f"{path} reports version {version}, installed is {installed.delivered}" for path, version in wrong]
 
     return without_complaints("every answer from the installed version", complaints)
 
 
 @dataclass(frozen=True, slots=True)
 class RequestLogs:
-    """Which of the questions each living instance has in its log."""
+    """The request IDs found in each ready pod's log."""
 
     wanted: frozenset[str]
-    by_pod: Mapping[str, Mapping[str, frozenset[str]]]  # part -> pod -> ids
-    most: Mapping[str, int] = field(default_factory=dict)  # part -> lines under the id that stands in most of them
+    by_pod: Mapping[str, Mapping[str, frozenset[str]]]  # part -> pod -> IDs
+    most: Mapping[str, int] = field(default_factory=dict)  # workload -> most lines under a single ID
 
     def known_to(self, part: str) -> frozenset[str]:
-        """The ids that any instance of a part knows."""
+        """The IDs logged by any pod of a workload."""
         return frozenset(one for ids in self.by_pod[part].values() for one in ids)
 
     def __str__(self) -> str:
         counts = [f"{pod} {len(ids)}" for pods in self.by_pod.values() for pod, ids in pods.items()]
-        return f"of {len(self.wanted)} questions known to: {', '.join(counts)}"
+        return f"of {len(self.wanted)} requests logged by: {', '.join(counts)}"
 
 
 def read_request_logs(system: Installation, asked: Answers, parts: Iterable[str]) -> RequestLogs:
-    """Looks for the questions in the recent logs of all ready instances of these parts."""
+    """Searches the recent logs of these workloads' ready pods for the request IDs."""
     found, most = {}, {}
     for part in parts:
         container = system.profile.entry(part).container
@@ -153,14 +150,14 @@ def _request_ids(text: str) -> list[str]:
 
 
 def know_every_question() -> ComplaintMatcher[RequestLogs]:
-    """Matches when each part knows every question."""
+    """Matches when each workload logged every request."""
 
     def complaints(logs: RequestLogs) -> list[str]:
         found = []
         for part in logs.by_pod:
             if missing := logs.wanted - logs.known_to(part):
                 if (lines := logs.most.get(part, 0)) > _LINES_EACH:
-                    found.append(f"requests were logged under another customer's number: one stands in {lines} lines")
+                    found.append(f"requests were logged under another request's ID: one appears in {lines} lines")
                 found.append(f"{len(missing)} of {len(logs.wanted)} requests are not in the log of the {part}")
         return found
 
@@ -168,53 +165,48 @@ def know_every_question() -> ComplaintMatcher[RequestLogs]:
 
 
 def every_instance_served() -> ComplaintMatcher[RequestLogs]:
-    """Matches when every ready instance of each part knows at least one of the questions."""
+    """Matches when every ready pod logged at least one of the requests."""
 
     def complaints(logs: RequestLogs) -> list[str]:
-        found = [f"{part} has no ready instance" for part, pods in logs.by_pod.items() if not pods]
+        found = [f"{part} has no ready pod" for part, pods in logs.by_pod.items() if not pods]
         idle = [pod for pods in logs.by_pod.values() for pod, ids in pods.items() if not ids]
         return found + [f"{pod} has served none of {len(logs.wanted)}" for pod in idle]
 
-    return without_complaints("at least one request served by every ready instance", complaints)
+    return without_complaints("at least one request served by every ready pod", complaints)
 
 
 def know_no_question() -> ComplaintMatcher[RequestLogs]:
-    """Matches when no instance knows any of the questions."""
+    """Matches when no pod logged any of the requests."""
 
     def complaints(logs: RequestLogs) -> list[str]:
-        return [f"{part} has seen the question" for part in logs.by_pod if logs.known_to(part)]
+        return [f"{part} has logged the request" for part in logs.by_pod if logs.known_to(part)]
 
-    return without_complaints("the question in no log", complaints)
+    return without_complaints("the request in no log", complaints)
 
 
 def demand_known(world: World) -> None:
-    """Raises Broken unless the logs of all parts that the questions must reach come to know every one."""
+    """Raises Broken unless every workload that the requests must reach logs all of them."""
     asked = world.things.get(CustomerRequests)
     wanted, known = asked.known_to or _behind(world), know_every_question()
     reason = "A request has not reached the application, or is not in its log"
-    world.eventually(lambda _: read_request_logs(world.installation, asked, wanted), known, _WRITTEN_S, reason)
+    world.eventually(lambda _: read_request_logs(world.installation, asked, wanted), known, WRITTEN_S, reason)
 
 
 def demand_spread(world: World) -> None:
-    """Raises Broken unless every ready instance behind the entrance has served one of the questions."""
+    """Raises Broken unless every ready pod behind the Ingress served one of the requests."""
     asked, parts = world.things.get(CustomerRequests), _behind(world)
     served, reason = every_instance_served(), "An instance stands idle while customers come"
-    world.eventually(lambda _: read_request_logs(world.installation, asked, parts), served, _WRITTEN_S, reason)
+    world.eventually(lambda _: read_request_logs(world.installation, asked, parts), served, WRITTEN_S, reason)
 
 
 def demand_unknown(world: World) -> None:
-    """Raises Broken when a question turns up in the logs of a part behind the entrance."""
+    """Raises Broken when one of the requests appears in a log behind the Ingress."""
     asked = world.things.get(CustomerRequests)
-    reason = "A request under an unknown name has reached the shop"
-    throughout(
-        lambda _: read_request_logs(world.installation, asked, _behind(world)),
-        know_no_question(),
-        _UNSEEN_S,
-        reason,
-        every=1.0,
-    )
+    reason = "A request under an unknown name has reached the system"
+    system, parts = world.installation, _behind(world)
+    throughout(lambda _: read_request_logs(system, asked, parts), know_no_question(), _UNSEEN_S, reason, every=1.0)
 
 
 def _behind(world: World) -> Sequence[str]:
-    """The parts through which every request of a customer goes."""
+    """The workloads that every request passes through."""
     return list(world.installation.profile.site.workloads)

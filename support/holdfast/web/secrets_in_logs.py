@@ -1,9 +1,10 @@
-"""Whether the logs of a system keep every secret: those that were just used, and those that it works with."""
+"""Searches logs for secrets: those that the scenario used, and the namespace's Secrets."""
 
 from __future__ import annotations
 
 import base64
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -14,11 +15,11 @@ from holdfast.web.logs import ContainerLog, parsed
 
 _SHORTEST = 8  # characters: shorter values stand in ordinary text by accident
 _SHORTEST_PART = 20  # characters of a part of a token; a shorter part says nothing
-_TOKEN = re.compile(r"eyJ[\w-]{5,}\.eyJ[\w-]{5,}\.[\w-]{5,}")  # whoever's token it is
+_TOKEN = re.compile(r"eyJ[\w-]{5,}\.eyJ[\w-]{5,}\.[\w-]{5,}")  # any JWT
 
 
 def all_secrets(system: Installation, used: Mapping[str, str]) -> Mapping[str, str]:
-    """Secrets that were used and those of the namespace: value, and what it is. None of them is ever shown."""
+    """Maps each used or stored secret value to its kind, and registers it for redaction."""
     found = dict(used)
     for body in system.cluster.list("secrets", system.namespace):
         for key, coded in body.get("data", {}).items():
@@ -30,20 +31,20 @@ def all_secrets(system: Installation, used: Mapping[str, str]) -> Mapping[str, s
 
 
 def keep_secrets(secrets: Mapping[str, str]) -> ComplaintMatcher[Sequence[ContainerLog]]:
-    """Matches logs that hold none of these values in any spelling, and nobody's token."""
+    """Matches logs with none of these values in any encoding, and no JWT."""
     kinds = {form: what for value, what in secrets.items() for form in _forms(value, what)}
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
         if not any(log.text for log in logs) or not secrets:
             raise Unknown("no log could be read, or no secret is known: nothing can be said")
-        found: dict[str, int] = {}
-        for log in logs:
-            for what, line in _hits(log, kinds):
-                text = f"{what} found in the log of a {log.title} pod ({log.pod}, {_event(line)})"
-                found[text] = found.get(text, 0) + 1
+        found = Counter(
+            f"{what} found in the log of a {log.title} pod ({log.pod}, {_event(line)})"
+            for log in logs
+            for what, line in _hits(log, kinds)
+        )
         return [f"{text}, {times} times" for text, times in found.items()]
 
-    return without_complaints("no password, token, cookie or key in any line of any instance", complaints)
+    return without_complaints("no password, token, cookie or key in any line of any pod", complaints)
 
 
 def _hits(log: ContainerLog, kinds: Mapping[str, str]) -> Iterator[tuple[str, str]]:
@@ -58,12 +59,12 @@ def _hits(log: ContainerLog, kinds: Mapping[str, str]) -> Iterator[tuple[str, st
 
 
 def _forms(value: str, what: str) -> set[str]:
-    parts = value.split(".")[1:] if what == "token" else []  # the first part is the same in every token
+    parts = value.split(".")[1:] if what == "token" else []  # the JWT header is the same in every token
     long = [part for part in parts if len(part) >= _SHORTEST_PART]
     return {form for text in [value, *long] for form in spellings(text) if len(form) >= _SHORTEST}
 
 
 def _event(line: str) -> str:
-    """Which line it is, in words that hold nothing secret."""
+    """Identifies a line without quoting anything secret."""
     event = str(parsed(line).get("event", ""))
-    return f"event {event}" if re.fullmatch(r"[a-z_.]{1,40}", event) else "a line of its own form"
+    return f"event {event}" if re.fullmatch(r"[a-z_.]{1,40}", event) else "an unstructured line"

@@ -1,4 +1,4 @@
-"""Customers of any website: they look at its page, or have things confirmed, whatever happens to it."""
+"""Generic website traffic: continuous page requests or writes, as the profile describes them."""
 
 from __future__ import annotations
 
@@ -20,57 +20,56 @@ from holdfast.web.ingress import unknown_at_entrance
 from holdfast.web.observer_blocked import refuse_if_shut_out
 from holdfast.web.read_back import Written, try_out
 
-if TYPE_CHECKING:  # the system knows its customers
+if TYPE_CHECKING:  # avoids an import cycle
     from holdfast.web.generic_system import GenericSystem
 
 LOOKS, WRITES = "looks", "writes"
 _TITLES = {LOOKS: "looks at pages", WRITES: "writes", DENSE: "further looks during the fault"}
-_DENSE_RATE = 150.0  # further looks per second at most: with the steady 50, one every 5 ms
-_DENSE_LOAD = 0.5  # of them under way on average, at most: a slow website must not be overloaded by its test
-_IN_EFFECT = 100  # requests while a fault is in effect without which nothing is said
-_ENTRANCE_RATE = 10.0  # looks per second at each entrance
-# Seconds that a request takes on a slow line. At the usual pace some 25 are on their way at any moment, so that every
-# instance has one when it is asked to end; quick requests meet that moment only by luck.
+_DENSE_RATE = 150.0  # extra requests per second at most: with the steady 50, one every 5 ms
+_DENSE_LOAD = 0.5  # of them in flight on average, at most: the test must not overload a slow website
+_IN_EFFECT = 100  # requests during a fault that a verdict needs
+_ENTRANCE_RATE = 10.0  # requests per second at each ingress address
+# Seconds that a slow request takes to send. At the usual rate about 25 are in flight, so every pod has one when it
+# gets SIGTERM; fast requests hit that moment only by chance.
 _SLOW_LINE_S = 0.5
-_HOPS = 5  # redirects from one page to the next; a browser gives up after 20, a person before
+_HOPS = 5  # redirects that are followed
 _MOVED = (301, 302, 303, 307, 308)
-_BROWSER = {"Accept": "text/html, */*"}  # some websites answer programs otherwise than people
+_BROWSER = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
 
 
 @dataclass(slots=True)
 class Visitors(Traffic):
-    """Traffic of people of whom only the profile tells what they do."""
+    """Traffic that is defined by the profile alone."""
 
     system: GenericSystem | None = None
     kept: Written | None = None
-    looking: HttpProbe | None = None  # None: they write
+    looking: HttpProbe | None = None  # None for write traffic
 
     def thicken(self, within: float) -> None:
-        """See Traffic: as many more as the website's own speed allows."""
+        """See Traffic: adds as many requests as the website's latency allows."""
         if self.system is None or self.looking is None:
             return
         took = median(one.seconds for one in self.run.attempts(self.leading) if one.ok) - self.looking.sending_s
         rate = min(self.system.pace(_DENSE_RATE), _DENSE_LOAD / max(took, _DENSE_LOAD / _DENSE_RATE))
         probe = replace(self.looking, name=DENSE, rate=rate, sending_s=0.0)
-        # Unevenly: with three of them between any two steady looks, a round robin over two pods would send every
-        # steady look to the same pod, and their share of failures would be twice the true one, or nothing.
+        # Uneven spacing: with exactly three between any two steady requests, round robin over two pods would send
+        # every steady one to the same pod, and their error rate would be twice the true one, or zero.
         plan = ProbePlan([probe], LONGEST_S, uneven=True)
         self.others.append(run := self.system.observer.start(plan, self.run.node))
-        with contextlib.suppress(Unknown):  # what they get instead is for the verdict to tell
+        with contextlib.suppress(Unknown):  # failures are left to the verdict
             run.wait_confirmed(1, DENSE, within)
 
     def listed(self) -> Iterable[StoredRow] | None:
-        """What was confirmed to them, as the website itself shows it."""
+        """The acknowledged writes, as the website shows them."""
         return list(self.kept.rows(self.attempts(self.leading))) if self.kept else None
 
     def request(self) -> tuple[str, Mapping[str, str]]:
-        """See Traffic: the page that everybody looks at."""
+        """See Traffic: the profile's page."""
         assert self.system is not None
         probe = _looking(self.system, LOOKS, self.system.website.base, 1.0)
         return probe.urls[0], probe.headers
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
-        """See Traffic."""
         assert self.system is not None
         scheme = self.system.profile.site.scheme
         probes = [
@@ -82,7 +81,7 @@ class Visitors(Traffic):
 
 
 def open_page(way: Way, site: Web) -> Answer:
-    """The page that customers look at; redirects within the website are followed, and take time."""
+    """Requests the profile's page, following same-host redirects and adding up their time."""
     answer = way.send("GET", site.page, headers=_BROWSER)
     for _ in range(_HOPS):
         there = urlsplit(urljoin(site.url + answer.path, answer.headers.get("location", "")))
@@ -95,23 +94,23 @@ def open_page(way: Way, site: Web) -> Answer:
 
 
 def wrong_with(answer: Answer, site: Web) -> str:
-    """Why this is not the page that customers look at; empty when it is."""
-    if answer.status in _MOVED:  # without what follows a question mark: a sign-in puts secrets there
+    """Why the response is not the expected page; empty when it is."""
+    if answer.status in _MOVED:  # without the query string: a sign-in puts secrets there
         there = answer.headers.get("location", "").partition("?")[0]
-        return f"{answer.path} sends customers on to {there}: away from the website, or more than {_HOPS} times"
+        return f"{answer.path} redirects to {there}: away from the website, or more than {_HOPS} times"
     if answer.status != 200:  # the only status of a page
         return f"{answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"
     return "" if site.contains in answer.text else f'{answer.path} is a page without "{site.contains}"'
 
 
 def _looking(system: GenericSystem, name: str, base: str, rate: float) -> HttpProbe:
-    """Raises Unknown when customers do not get the page before anything is broken."""
+    """Raises Unknown when the page fails before any fault is injected."""
     site = system.profile.site
     page = open_page(system.website, site)
     if wrong := wrong_with(page, site):
         refuse_if_shut_out(system, [page])
         told = "; ".join([*unknown_at_entrance(system, [page]), wrong])
-        raise Unknown(f"the website does not serve, and nothing was broken on purpose: {told}")
+        raise Unknown(f"the website does not serve before any fault is injected: {told}")
     return HttpProbe(name, rate, [base + page.path], {"Host": site.host, **_BROWSER}, expect_words=site.contains)
 
 
@@ -124,10 +123,10 @@ def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
 
 
 def _write(system: GenericSystem, rate: float) -> Visitors:
-    """Raises Unknown when the profile does not say how, or what is written cannot be found again."""
+    """Raises Unknown when the profile has no `write` template, or a write cannot be read back."""
     template = system.profile.site.write
     if template is None:
-        raise Unknown("the profile does not say how customers have something confirmed (key `write` of the website)")
+        raise Unknown("the profile has no template for write requests (key `write` of the website)")
     refuse_if_shut_out(system, [open_page(system.website, system.profile.site)])
     kept = try_out(system.website, template, new_ledger(system))
     visitors = _come(system, kept.probe(WRITES, rate), kept)
@@ -142,8 +141,8 @@ def _come(system: GenericSystem, probe: ProbeSpec, kept: Written | None = None) 
     return replace(made, looking=probe, needed_in_effect=_IN_EFFECT) if isinstance(probe, HttpProbe) else made
 
 
-# What customers do, and how often in a second: an address still leads to an instance that has ended for some tenths of
-# a second, in which several must come; whoever only adds to a rush is no rush.
+# Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in
+# which several requests must arrive; background traffic beside a load peak must stay light.
 DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Visitors], float]] = {
     "looking at pages": (_look, 50.0),
     "looking at pages over slow connections": (_look_slowly, 50.0),
@@ -153,6 +152,6 @@ DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Visitors], float]] = 
 
 
 def come(system: GenericSystem, doing: str) -> Visitors:
-    """Customers who do this all the time, whatever happens to the website."""
+    """Starts this kind of continuous traffic."""
     begin, rate = DOING[doing]
     return begin(system, system.pace(rate))

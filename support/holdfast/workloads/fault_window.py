@@ -1,4 +1,4 @@
-"""The time in which a lost instance or a release can turn customers away, and whether enough of them came in it.
+"""The window in which a lost pod or a rollout can fail requests, and whether enough requests fell into it.
 
 It lasts until the last old pod is gone and every proxy can know it. A release may be over in two seconds, and the
 requests of the minute after it say nothing about it.
@@ -25,7 +25,7 @@ from holdfast.workloads import rollout
 
 _KNOWN_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
 _OVER_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised
-_BLIND_S = 0.25  # seconds without a request in which an outage can pass unseen
+_BLIND_S = 0.25  # a gap between requests in which an outage can pass unseen
 _MOST_BLIND = 0.01  # of the time, as for the whole observation
 
 
@@ -41,7 +41,7 @@ class FaultWindow:
     def demand_enough(self) -> None:
         """Raises Unknown unless these requests would have met an outage."""
         when = f"in the {self.seconds:.1f} s in which the fault was in effect"
-        remedy = "run it again on a machine that is less busy, with a lower HOLDFAST_PATIENCE if that is set"
+        remedy = "run it again on a host that is less busy, with a lower HOLDFAST_PATIENCE if that is set"
         if self.requests < self.needed:
             raise Unknown(f"only {self.requests} of {self.needed} requests were made {when}: {remedy}")
         if self.blind > _MOST_BLIND * self.seconds:
@@ -49,7 +49,7 @@ class FaultWindow:
 
 
 def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: float) -> FaultWindow:
-    """Those of the attempts that began between two moments, or until the customers went; attached to the step, too."""
+    """Counts the attempts that began between `since` and `until` (or the last attempt); also attached to the step."""
     until = min(until, max([since, *(one.start for one in attempts)]))
     starts = sorted(one.start for one in attempts if since <= one.start <= until)
     pauses = [later - earlier for earlier, later in pairwise([since, *starts, until])]
@@ -66,9 +66,9 @@ def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: fl
 
 
 def await_end(world: World) -> float:
-    """Waits until every rollout that can end has, and the old pods are gone; that moment on the customers' clock.
+    """Waits until rollouts are complete and old pods are gone; returns that moment on the observer's clock.
 
-    Raises Unknown when they stay.
+    Raises Unknown on timeout.
     """
 
     def left(_: Deadline) -> list[str]:
@@ -86,16 +86,16 @@ def await_end(world: World) -> float:
 
 
 def roll_back(world: World) -> float:
-    """Takes the releases of a website back while customers still come: that is a rollout like any other.
+    """Rolls a website's releases back under traffic, since a rollback is a rollout like any other.
 
-    Returns when it began, on the customers' clock; infinite when there is nothing to take back.
+    Returns its start on the observer's clock; infinity when there is nothing to roll back.
     """
     releases = rollout.open_releases(world) if world.subject in world.installation.profile.web else []
     if not releases or world.traffic.journal:
         return inf
     begun = world.traffic.run.mark("rollback")
     for injection in releases:
-        if not rollout.is_stuck(world):  # then they have not gone
+        if not rollout.is_stuck(world):  # if it is stuck, the old pods are still there
             world.traffic.thicken(world.suite.limits.warm_up)
         injector(world).end(injection)
         await_end(world)
@@ -103,7 +103,7 @@ def roll_back(world: World) -> float:
 
 
 def of_rollback(attempts: Sequence[Attempt], since: float) -> list[str]:
-    """What it has cost customers that the suite took its release back, in words; nothing when all were served."""
+    """Describes the requests that failed during holdfast's own rollback; empty when none did."""
     later = [one for one in attempts if one.start >= since]
     failed = sum(not one.ok for one in later)
     if not failed:

@@ -1,4 +1,4 @@
-"""An instance of the application that hangs: taken out of service, restarted, back; the others serve on."""
+"""A frozen pod must leave the Service's endpoints, be restarted and return, while the others keep serving."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
 from holdfast.faults.base import Injection
 from holdfast.observer.verdicts import Service, service
 from holdfast.report.attach import attach_table
@@ -19,36 +19,36 @@ from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 
 _HANGS_S = 150.0  # seconds: far longer than a restart may take; the restart ends it
-_LOOK_EVERY_S = 0.25  # seconds between two looks at who is in service
-_NEEDED = 100  # looks at each other instance without which nothing is said
-_ANSWER_S = 3.0  # seconds for one answer of the instance that is back
+_LOOK_EVERY_S = 0.25  # between two reads of the EndpointSlices
+_NEEDED = 100  # requests to each other pod that a verdict needs
+_ANSWER_S = 3.0  # seconds for one answer of the pod that is back
 _SERVICE = "kubernetes.io/service-name"
 
 
 @dataclass(slots=True)
 class Hanging:
-    """An instance whose processes were all stopped."""
+    """A pod whose processes were all stopped."""
 
     system: Installation
     pod: Pod
     injection: Injection
     before: float  # on the suite's clock, before the fault
     in_effect: float
-    blind: Sequence[str] = field(default=(), kw_only=True)  # why its readiness check may not notice it
-    last_in: float = field(default=0.0)  # the last look that found it in service began then
-    first_out: float = field(default=0.0)  # the first look that did not find it ended then
+    blind: Sequence[str] = field(default=(), kw_only=True)  # why its readiness probe may not notice it
+    last_in: float = field(default=0.0)  # start of the last poll that found it among the endpoints
+    first_out: float = field(default=0.0)  # end of the first poll that did not
 
 
 def hang_one(world: World, part: str) -> Hanging:
-    """Stops all processes of one instance of the application. Raises Unknown when none or only one is ready."""
+    """Stops all processes of one pod of the application. Raises Unknown when none or only one is ready."""
     system, traffic = world.installation, world.traffic
     if part != system.application:
-        raise Unknown(f"only of the {system.application} it is known who receives requests: no {part} can hang here")
+        raise Unknown(f"only a pod of the {system.application} can be frozen here, not one of the {part}")
     warm_up(world)
     application = system.the(Workload, system.application)
     pods = application.ready_pods()
     if len(pods) < 2:  # the others have to serve
-        raise Unknown(f"{len(pods)} instances of the application are ready")
+        raise Unknown(f"{len(pods)} pods of the application are ready, two are needed")
     blind = _blind_check(system, pods[0])
     ready, before = injector(world), SYSTEM_CLOCK.now()
     injection = ready.inject(application.frozen([pods[0]], _HANGS_S), [traffic.run], [pods[0]])
@@ -57,23 +57,23 @@ def hang_one(world: World, part: str) -> Hanging:
 
 
 def silence(world: World, part: str, seconds: float) -> None:
-    """All instances of a part stop answering without ending, and go on by themselves after so many seconds."""
+    """Freezes all pods of a workload for `seconds`."""
     workload = world.installation.the(Workload, part)
     pods = workload.ready_pods()
     if not pods:
-        raise Unknown(f"no instance of the {part} is ready that could stop answering")
+        raise Unknown(f"the {part} has no ready pod to freeze")
     let_happen(world, workload.frozen(pods, seconds), pods)
 
 
 def in_service(system: Installation, part: str = "") -> set[str]:
-    """Addresses to which the Service of a workload, of the application unless another is named, sends requests now.
+    """The ready endpoint addresses of a workload's Service (default: the application's).
 
     Raises Unknown when there is no such Service.
     """
     name = part or system.application
     services = list(system.profile.entry(name).services) or system.addresses.in_front_of(name)
     if not services:
-        raise Unknown(f"no Service leads to the {name}, so nobody knows which of its instances receive requests")
+        raise Unknown(f"no Service leads to the {name}, so it has no endpoints to check")
     labels = f"{_SERVICE}={services[0]}"
     slices = system.cluster.list("endpointslices", system.namespace, labels=labels)
     ready = [one for body in slices for one in body.get("endpoints") or [] if one.get("conditions", {}).get("ready")]
@@ -81,7 +81,7 @@ def in_service(system: Installation, part: str = "") -> set[str]:
 
 
 def demand_out_of_service(world: World, limit: float) -> None:
-    """Raises Broken unless the instance receives no more requests, `limit` seconds after it hung at the latest."""
+    """Raises Broken unless the frozen pod leaves the ready endpoints within `limit` seconds."""
     story = world.things.get(Hanging)
 
     def look(_: Deadline) -> bool:
@@ -90,55 +90,51 @@ def demand_out_of_service(world: World, limit: float) -> None:
         story.last_in, story.first_out = (begun, 0.0) if inside else (story.last_in, SYSTEM_CLOCK.now())
         return inside
 
-    still = f"instances receive requests although they do not answer: {story.pod.name} is still in service"
+    still = f"pods receive requests although they do not answer: {story.pod.name} is still in service"
     outside: ComplaintMatcher[bool] = without_complaints(
         "no more requests for it",
         lambda inside: [still, *story.blind] if inside else [],
     )
     reason = f"An instance that hangs was not taken out of service within {limit:g} s"
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.in_effect))
-    world.eventually(look, outside, left, reason, pause=_pause)
+    world.eventually(look, outside, left, reason, pause=steadily(_LOOK_EVERY_S))
     _judge_out(story, limit, reason)
     bounds = f"{max(0.0, story.last_in - story.in_effect):.1f} to {story.first_out - story.before:.1f} s"
     attach_table("Out of service", ["figure", "value"], [("promised", f"{limit:g} s"), ("after", bounds)])
 
 
 def _blind_check(system: Installation, pod: Pod) -> list[str]:
-    """What keeps the readiness check of the instance from noticing that it hangs, as far as its settings tell."""
+    """What keeps the readiness probe of the pod from noticing that it hangs, as far as its settings tell."""
     bodies = [one for one in system.parts.bodies(system.application) if one["metadata"]["name"] == pod.name]
     name = system.profile.entry(system.application).container
     checks = [one.get("readinessProbe") for body in bodies for one in body["spec"]["containers"] if one["name"] == name]
     if None in checks:
-        return ["it has no readiness check"]
-    only_connects = "its readiness check only opens a connection, which the machine accepts for a program that hangs"
+        return ["it has no readiness probe"]
+    only_connects = "its readiness probe is a tcpSocket, which the kernel accepts for a frozen process"
     return [only_connects for check in checks if "tcpSocket" in check]
 
 
 def demand_all_out(world: World, part: str, limit: float) -> None:
-    """Raises Broken unless no instance of a workload receives requests, `limit` seconds after the failure.
+    """Raises Broken unless no pod of a workload receives requests, `limit` seconds after the failure.
 
-    Callers over gRPC keep their connections: there each instance must say itself that it does not serve.
+    Callers over gRPC keep their connections: each pod's health service must stop reporting SERVING.
     """
-    nobody: ComplaintMatcher[Collection[str]] = without_complaints("no instance in service", lambda inside: [*inside])
+    nobody: ComplaintMatcher[Collection[str]] = without_complaints("no ready endpoint", lambda inside: [*inside])
     left, reason = world.incident.left(limit), f"The {part} was not taken out of service within {limit:g} s"
-    world.eventually(lambda _: _serving(world.installation, part), nobody, left, reason, pause=_pause)
+    world.eventually(lambda _: _serving(world.installation, part), nobody, left, reason, pause=steadily(_LOOK_EVERY_S))
 
 
 def _serving(system: Installation, part: str) -> Collection[str]:
-    """Why callers still take instances of a workload for good ones, as their Service or they themselves say so."""
+    """Why callers still use the workload's pods: ready endpoints, or gRPC health SERVING."""
     inside, port = in_service(system, part), system.profile.entry(part).grpc
     addresses = [f"{pod.ip}:{port}" for pod in system.parts.pods(part) if port and not pod.leaving]
     said = {one: grpc_health.say(system.observer, one, _ANSWER_S) for one in addresses}
-    still = [f"{len(inside)} instances say that they are ready, and receive requests"] if inside else []
+    still = [f"{len(inside)} pods pass their readiness probe, and receive requests"] if inside else []
     return still + [f"the {part} calls itself ready although it is not" for one in said.values() if one == SERVING]
 
 
-def _pause(deadline: Deadline) -> None:
-    SYSTEM_CLOCK.sleep(deadline.left(at_most=_LOOK_EVERY_S))
-
-
 def _judge_out(story: Hanging, limit: float, reason: str) -> None:
-    """Kept by the upper bound only, broken by the lower one only."""
+    """Passes only by the upper bound, fails only by the lower one."""
     lower, upper = story.last_in - story.in_effect, story.first_out - story.before
     if lower > limit:
         raise Broken(f"{reason} (at least {lower:.1f} s).")
@@ -147,7 +143,7 @@ def _judge_out(story: Hanging, limit: float, reason: str) -> None:
 
 
 def demand_back(world: World, limit: float) -> None:
-    """Raises Broken unless the same instance serves again after exactly one restart, in time."""
+    """Raises Broken unless the same pod serves again after exactly one restart, in time."""
     story, system = world.things.get(Hanging), world.installation
 
     def look(_: Deadline) -> Pod | None:
@@ -163,7 +159,7 @@ def demand_back(world: World, limit: float) -> None:
         silent = system.exchanges[system.application](pod.ip, _ANSWER_S) if served else "is not in service"
         return [f"{pod.name} {silent}"] if silent else []
 
-    matcher: ComplaintMatcher[Pod | None] = without_complaints("the instance back after one restart", complaints)
+    matcher: ComplaintMatcher[Pod | None] = without_complaints("the pod back after one restart", complaints)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.before))
     world.eventually(look, matcher, left, f"An instance that hung was not back within {limit:g} s")
     rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - story.before:.1f} s")]
@@ -173,20 +169,20 @@ def demand_back(world: World, limit: float) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Others:
-    """What customers got at the other instances, from the fault to the end."""
+    """Results of the requests to the other pods, from the fault to the end."""
 
-    services: Mapping[str, Service]  # by instance
+    services: Mapping[str, Service]  # by pod
 
     def __str__(self) -> str:
         return ", ".join(f"{name} {one.failed} of {one.attempts} failed" for name, one in self.services.items())
 
 
 def looks_at_others(world: World) -> Others:
-    """Ends the customers and reads what they got. Raises Unknown when they were interrupted."""
+    """Stops the traffic and evaluates it per pod. Raises Unknown when it was interrupted."""
     story, traffic = world.things.get(Hanging), world.traffic
     since, journal = traffic.run.marks[story.injection.before], traffic.stop()
     if journal.interrupted:
-        raise Unknown(f"the customers were interrupted: {journal.end_reason}")
+        raise Unknown(f"the traffic was interrupted: {journal.end_reason}")
     found, asked = {}, traffic.leading.rpartition("-")[0]
     for number, name in enumerate(traffic.instances):
         attempts = journal.attempts(f"{asked}-{number}")
@@ -196,18 +192,18 @@ def looks_at_others(world: World) -> Others:
 
 
 def all_served() -> ComplaintMatcher[Others]:
-    """Matches when no look at any other instance failed. Raises Unknown when there were too few."""
+    """Matches when no request to another pod failed. Raises Unknown when there were too few."""
 
     def complaints(seen: Others) -> list[str]:
         found = [_failed(name, one) for name, one in seen.services.items() if one.failed]
         few = [name for name, one in seen.services.items() if one.attempts < _NEEDED]
         if not found and (few or not seen.services):
-            raise Unknown(f"too few looks: {seen}")
+            raise Unknown(f"too few requests: {seen}")
         return found
 
-    return without_complaints("every look at the other instances answered", complaints)
+    return without_complaints("every request to the other pods answered", complaints)
 
 
 def _failed(name: str, seen: Service) -> str:
     errors: Sequence[str] = [f"{count} x {text}" for text, count in seen.errors.items()]
-    return f"{name}: {seen.failed} of {seen.attempts} looks failed: {'; '.join(errors)}"
+    return f"{name}: {seen.failed} of {seen.attempts} requests failed: {'; '.join(errors)}"

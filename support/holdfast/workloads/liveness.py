@@ -1,4 +1,4 @@
-"""A process that hangs without ending: does the liveness check of its container notice, and is it back after that?"""
+"""Checks that the liveness probe detects a frozen process, and that the restarted container works."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 
-_HANGS_S = 150.0  # seconds after which the process goes on by itself: the promise and a minute
+_HANGS_S = 150.0  # until the process resumes by itself: the promised time plus a minute
 
 
 @dataclass(frozen=True, slots=True)
 class HungProcess:
-    """An instance whose main process stands still."""
+    """A pod whose main process is frozen."""
 
     part: str  # its entry of the profile
     pod: Pod
@@ -31,15 +31,15 @@ class HungProcess:
 
 
 def hang(world: World, part: str) -> HungProcess:
-    """The main process of one instance stands still. Raises Unknown when there are not two."""
+    """Freezes the main process of one pod. Raises Unknown unless two pods are ready."""
     system = world.installation
     pods = system.parts.ready_pods(part)
     if len(pods) < 2:  # one hangs, another one must be there to go on
-        raise Unknown(f"{len(pods)} instances of the {part} are ready, two are needed")
+        raise Unknown(f"{len(pods)} pods of the {part} are ready, two are needed")
     pod, ready = pods[0], injector(world)
     before, events = restarts_of(system, part, pod), frozenset(_liveness_events(system, pod))
     at = SYSTEM_CLOCK.now()
-    # Its children go on.
+    # Child processes keep running.
     fault = ProcessesFrozen([_place(system, part, pod)], [Processes.MAIN], _HANGS_S)
     ready.inject(fault, [world.traffic.run], [pod])
     return HungProcess(part, pod, before, events, at)
@@ -52,7 +52,7 @@ class LivenessRestart:
     restarts: int
     because_of_liveness: bool
     idle: str  # why it does not work yet; empty when it does
-    check: str  # the command that is to notice a process that hangs
+    check: str  # the command of the liveness probe
 
     def __str__(self) -> str:
         return f"{self.restarts} restarts, {self.idle or 'at work'}"
@@ -63,23 +63,23 @@ def is_revived() -> ComplaintMatcher[LivenessRestart]:
 
     def complaints(seen: LivenessRestart) -> list[str]:
         if seen.restarts == 0:
-            weak = " (check only imports)" if "import " in seen.check else ""
-            return [f"hung worker was never restarted{weak}; it is checked by: {seen.check or 'nothing'}"]
+            weak = " (the probe only imports)" if "import " in seen.check else ""
+            return [f"the hung container was never restarted{weak}; liveness command: {seen.check or 'none'}"]
         found = [] if seen.restarts == 1 else [f"it was restarted {seen.restarts} times"]
-        found += [] if seen.because_of_liveness else ["nobody tells that it was restarted because it did not live"]
+        found += [] if seen.because_of_liveness else ["no event shows that its liveness probe caused the restart"]
         return found + ([f"it {seen.idle}"] if seen.idle else [])
 
-    return without_complaints("one restart because of its failing check, and a process at work", complaints)
+    return without_complaints("one restart because of its liveness probe, and a process at work", complaints)
 
 
 def demand_revival(world: World, hung: HungProcess, limit: float) -> None:
-    """Raises Broken unless the instance is restarted and works again `limit` s after it began to hang."""
+    """Raises Broken unless the pod is restarted and works again `limit` s after it began to hang."""
     system = world.installation
 
     def look(_: Deadline) -> LivenessRestart:
         now = restarts_of(system, hung.part, hung.pod)
         if now.uid != hung.before.uid:
-            raise Unknown(f"{hung.pod.name} was replaced, so nobody can tell whether it would have been restarted")
+            raise Unknown(f"{hung.pod.name} was replaced, so it is not known whether it would have been restarted")
         new = set(_liveness_events(system, hung.pod)) - hung.events_before
         restarts = now.restarts - hung.before.restarts
         idle = system.is_idle(hung.part, hung.pod, "") if restarts else "hangs"
@@ -90,7 +90,7 @@ def demand_revival(world: World, hung: HungProcess, limit: float) -> None:
 
 
 def restarts_of(system: Installation, part: str, pod: Pod) -> ContainerState:
-    """The container of an instance that does the work, and how often it was restarted."""
+    """The state and restart count of a pod's main container."""
     return container_state(system.cluster, _place(system, part, pod))
 
 
@@ -100,13 +100,13 @@ def _place(system: Installation, part: str, pod: Pod) -> Place:
 
 
 def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]]:
-    """Events that tell of a failed liveness check of an instance, each with how often it was told."""
+    """UID and count of each event about a failed liveness probe of the pod."""
     told = failed_checks(system.cluster, system.namespace, pod.uid, "liveness")
     return [(str(one["metadata"]["uid"]), int(one.get("count") or 1)) for one in told]
 
 
 def _check(system: Installation, part: str) -> str:
-    """The liveness check of a workload, as one line."""
+    """The liveness probe of a workload, as one line."""
     entry = system.profile.entry(part)
     body = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)
     containers = body["spec"]["template"]["spec"]["containers"]

@@ -1,4 +1,4 @@
-"""Instances that are taken away, by accident or by maintenance, and what takes their place."""
+"""Deletes, stops and evicts pods, and checks their replacement and PodDisruptionBudgets."""
 
 from __future__ import annotations
 
@@ -18,40 +18,40 @@ from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.cluster import Postgres
 
-_REPLACED_S = 90.0  # seconds until one deleted instance is replaced, before the next one is taken
-_WHOLE_S = 90.0  # seconds until a store has all its followers again
+_REPLACED_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
+_WHOLE_S = 90.0  # until a store has all its replicas again
 
 
 @dataclass(frozen=True, slots=True)
 class Deletion:
-    """An instance that was deleted."""
+    """A pod that was deleted."""
 
     part: str
     pod: Pod
-    others: frozenset[str]  # identities of the instances of the part before
+    others: frozenset[str]  # UIDs of the workload's pods before the deletion
     at: float  # on the suite's clock
-    latest_work: str  # the system's mark when the instance was seen to be gone
+    latest_work: str  # the system's mark when the pod was seen to be gone
     gently: bool = False  # whether it was given its grace period
 
 
 @dataclass(frozen=True, slots=True)
 class Busy:
-    """The instance that works on what the scenario is about: it is the one to be lost."""
+    """The pod that is doing the scenario's work, and so is the one to delete."""
 
     name: str
 
 
 @dataclass(frozen=True, slots=True)
 class Taken:
-    """Instances that were taken away while customers were looking."""
+    """Marks the moment from which requests count, such as the first pod deletion."""
 
-    since: float  # on the customers' clock
-    needed: int = IN_RELEASE  # requests without which nothing is said
-    by_fault: bool = False  # False: customers are only watched
+    since: float  # on the observer's clock
+    needed: int = IN_RELEASE  # requests that a verdict needs
+    by_fault: bool = False  # False: traffic without a fault
 
 
 def lose_instance(world: World, part: str, loss: str) -> Deletion:
-    """Takes one ready instance away, as soon as the one before it is replaced, and waits until it is gone.
+    """Takes one ready pod away, as soon as the one before it is replaced, and waits until it is gone.
 
     Raises Unknown when there is none.
     """
@@ -63,7 +63,7 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
     pods = sorted(workload.ready_pods(), key=lambda pod: busy is None or pod.name != busy.name)
     at = SYSTEM_CLOCK.now()
     if not pods:
-        raise Unknown(f"no instance of {part} is ready that could be taken away")
+        raise Unknown(f"{part} has no ready pod to delete")
     lost = let_happen(world, workload.lost(pods[0], loss), [pods[0]], alongside=earlier is not None)
     injector(world).end(lost)
     others = frozenset(pod.uid for pod in pods)
@@ -71,26 +71,26 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
 
 
 def stop_all(world: World, part: str, seconds: float) -> None:
-    """Stops every instance of a part for so long. Raises Unknown when there is none."""
+    """Stops every pod of a workload for so long. Raises Unknown when there is none."""
     workload = world.the(Workload, part)
     pods = workload.pods()
     if not pods:
-        raise Unknown(f"no instance of {part} is there that could be stopped")
+        raise Unknown(f"{part} has no pod to stop")
     let_happen(world, workload.stopped(pods, seconds), pods)
 
 
 def stop_one(world: World, part: str, seconds: float) -> None:
-    """Stops one instance of a part for so long. Raises Unknown where nobody knows which one goes, or none stays."""
+    """Scales a StatefulSet down by one pod for `seconds`. Raises Unknown for other kinds, or a single pod."""
     workload = world.the(Workload, part)
     numbers = {int(pod.name.rpartition("-")[2]): pod for pod in workload.ready_pods() if workload.entry.statefulset}
     if len(numbers) < 2:
-        raise Unknown(f"the {part} is no StatefulSet with two ready instances: none of them can be stopped for a while")
-    last = numbers[max(numbers)]  # that one goes first when there are to be fewer
+        raise Unknown(f"the {part} is no StatefulSet with two ready pods: none of them can be stopped for a while")
+    last = numbers[max(numbers)]  # a scale-down removes the highest ordinal first
     let_happen(world, workload.stopped([last], seconds, len(numbers) - 1), [last])
 
 
 def begin_to_count(world: World) -> None:
-    """What customers get, if there are any, counts from the first instance on that is taken away or replaced."""
+    """Starts counting requests, if there is traffic, at the first pod that is deleted or replaced."""
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
@@ -100,36 +100,34 @@ def begin_to_count(world: World) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Replacement:
-    """The instances of a part that were not there before the deletion, and what is wrong with them."""
+    """The pods of a workload that were not there before the deletion, and what is wrong with them."""
 
     new: Sequence[Pod]
     wrong: Sequence[str]
 
     def __str__(self) -> str:
-        return (
-            f"{', '.join(map(str, self.new)) or 'no new instance'}{': ' if self.wrong else ''}{'; '.join(self.wrong)}"
-        )
+        return f"{', '.join(map(str, self.new)) or 'no new pod'}{': ' if self.wrong else ''}{'; '.join(self.wrong)}"
 
 
 def demand_replacement(world: World, part: str, limit: float) -> None:
-    """Raises Broken unless a new instance is ready and does its own work `limit` s after the deletion."""
+    """Raises Broken unless a new pod is ready and does its own work `limit` s after the deletion."""
     deletion, system = world.things.get(Deletion), world.installation
 
     def look(_: Deadline) -> Replacement:
         new = [pod for pod in system.parts.pods(part) if pod.uid not in deletion.others and not pod.leaving]
         wrong = [f"replacement pod {pod.trouble}" for pod in new if pod.trouble]
         working = [pod for pod in new if pod.ready and not system.is_idle(part, pod, deletion.latest_work)]
-        return Replacement(new, [] if working else wrong or ["no new instance does its work yet"])
+        return Replacement(new, [] if working else wrong or ["no new pod does its work yet"])
 
     matcher: ComplaintMatcher[Replacement] = without_complaints(
-        "a new instance that is ready and works", lambda seen: list(seen.wrong)
+        "a new pod that is ready and works", lambda seen: list(seen.wrong)
     )
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - deletion.at))
     world.eventually(look, matcher, left, f"A deleted instance of {part} was not replaced within {limit:g} s")
 
 
 def demand_full_number(world: World, part: str) -> None:
-    """Raises Broken unless the part has its desired number and the deleted instance does not exist any more."""
+    """Raises Broken unless the workload has its desired number and the deleted pod does not exist any more."""
     deletion, system = world.things.get(Deletion), world.installation
 
     def complaints(state: PartState) -> list[str]:
@@ -142,12 +140,12 @@ def demand_full_number(world: World, part: str) -> None:
 
 
 def await_full_number(world: World, part: str, within: float = _REPLACED_S) -> None:
-    """Raises Broken unless the part has its full number again within the time that one replacement takes."""
+    """Raises Broken unless the workload has its full number again within the time that one replacement takes."""
 
     def complaints(state: PartState) -> list[str]:
         found = state.complaints()
         alone = found and state.desired == 1 < state.wanted
-        return [f"there is only one instance of the {part}: nobody has asked for another", *found] if alone else found
+        return [f"there is only one replica of the {part}: spec.replicas is 1", *found] if alone else found
 
     matcher: ComplaintMatcher[PartState] = without_complaints("the full number", complaints)
     reason = f"{part} does not have its full number again"
@@ -156,20 +154,20 @@ def await_full_number(world: World, part: str, within: float = _REPLACED_S) -> N
 
 @dataclass(frozen=True, slots=True)
 class AskedFor:
-    """What was said to the two requests for instances of one part."""
+    """The API server's responses to two consecutive evictions in one workload."""
 
     part: str
     first: str
     second: str
     first_refused: str  # why, empty: granted
     second_refused: str
-    budgets: int  # disruption budgets that cover the part
+    budgets: int  # PodDisruptionBudgets that select the pods
     second_delayed: bool = False  # whether the API server throttled the second request before it decided
 
     def doubt(self) -> str:
-        """Why the answers say nothing about a disruption budget; empty when they do."""
+        """Why the answers say nothing about a PodDisruptionBudget; empty when they do."""
         if (refused := self.first_refused or self.second_refused) and not self.budgets:
-            return f"an eviction of the {self.part} was refused although no disruption budget covers it: {refused}"
+            return f"an eviction of the {self.part} was refused although no PodDisruptionBudget covers it: {refused}"
         if self.second_delayed and self.budgets and not (self.first_refused or self.second_refused):
             return (
                 f"the API server throttled the eviction of {self.second}, and {self.first} may have been replaced "
@@ -179,26 +177,26 @@ class AskedFor:
 
     def wrong(self) -> list[str]:
         """What was not as promised."""
-        found = [f"{self.part}: the first instance was refused: {self.first_refused}"] if self.first_refused else []
+        found = [f"{self.part}: the first eviction was refused: {self.first_refused}"] if self.first_refused else []
         if not self.second_refused:
-            cause = "two instances were evicted at once"
-            cause = cause if self.budgets else f"no disruption budget: {cause}"
+            cause = "two pods were evicted at once"
+            cause = cause if self.budgets else f"no PodDisruptionBudget: {cause}"
             found.append(f"{cause} ({self.part}: {self.first} and {self.second})")
         return found
 
 
 @dataclass(frozen=True, slots=True)
 class Maintenance:
-    """All parts in their order; it ends with the first that did not do as promised."""
+    """The evictions of each workload in order, up to the first that broke the promise."""
 
     asked: Sequence[AskedFor]
-    parts: Sequence[str]  # all that have a second instance to ask for
+    parts: Sequence[str]  # all workloads with a second pod to evict
 
 
 def ask_for_two_of_each(world: World) -> Maintenance:
-    """Asks every part for two instances, one straight after the other; the next part when all is whole again.
+    """Requests two consecutive evictions in each workload, waiting for recovery before the next workload.
 
-    Where the scenario speaks of a website, its parts are the workloads that serve it.
+    If the scenario's subject is a website, only the workloads that serve it are used.
     """
     begin_to_count(world)
     asked: list[AskedFor] = []
@@ -215,14 +213,14 @@ def ask_for_two_of_each(world: World) -> Maintenance:
         (one.part, f"{one.first} {one.first_refused or 'given'}", f"{one.second} {one.second_refused or 'given'}")
         for one in asked
     ]
-    attach_table("What maintenance was told", ["part", "first", "second"], rows)
+    attach_table("Responses to the evictions", ["workload", "first", "second"], rows)
     return Maintenance(asked, [one.name for one in workloads])
 
 
 def _ask(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
     system, pods = world.installation, _candidates(workload)
-    if len(pods) < 2:  # a second one is to be asked for
-        raise Unknown(f"{workload.name} has not two instances that maintenance could ask for")
+    if len(pods) < 2:  # a second one must be evicted
+        raise Unknown(f"{workload.name} has fewer than two pods to evict")
     first, second = pods[0], pods[1]
     fault = PodsEvicted(system.namespace, [first.name, second.name])
     injector(world).once(fault, [first, second], [world.traffic.run], alongside=alongside)
@@ -233,9 +231,9 @@ def _ask(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
 
 
 def _candidates(workload: Workload) -> list[Pod]:
-    """Instances to ask for. Of a database only followers, the one that nobody waits for first.
+    """Pods to evict. Of a database only replicas, asynchronous ones first.
 
-    Moving the leader costs seconds without sales, which is another promise (JS-507), not this one.
+    Moving the primary interrupts writes, which a separate promise covers.
     """
     if not isinstance(workload, Postgres):
         return workload.ready_pods()
@@ -250,17 +248,17 @@ def _budgets(system: Installation, pod: Pod) -> int:
 
 
 def _await_whole(world: World, part: str) -> None:
-    """Also the stores: a member that is back must follow again before the next one is asked for."""
+    """Includes the stores: a member must replicate again before the next eviction."""
     await_full_number(world, part)
-    settled: ComplaintMatcher[list[str]] = without_complaints("everybody following again", lambda seen: seen)
+    settled: ComplaintMatcher[list[str]] = without_complaints("every replica replicating again", lambda seen: seen)
     for one in world.components:
         world.eventually(one.unsettled, settled, _WHOLE_S, f'"{one.name}" is not whole again')
 
 
 def one_at_a_time() -> ComplaintMatcher[Maintenance]:
-    """Matches when every part gave its first instance and its budget refused the second.
+    """Matches when every workload allowed the first eviction and its PodDisruptionBudget refused the second.
 
-    Raises Unknown when one was not asked, or when throttling has decided instead of a budget.
+    Raises Unknown when a workload was not tried, or when throttling has decided instead of a budget.
     """
 
     def complaints(seen: Maintenance) -> list[str]:
@@ -268,10 +266,10 @@ def one_at_a_time() -> ComplaintMatcher[Maintenance]:
             raise Unknown("; ".join(doubts))
         found = [text for one in seen.asked for text in one.wrong()]
         if not seen.parts:
-            raise Unknown("nothing has two instances, so maintenance could not ask for the second one")
+            raise Unknown("no workload has two pods, so a second eviction could not be tried")
         missing = set(seen.parts) - {one.part for one in seen.asked}
         if not found and missing:
-            raise Unknown(f"{', '.join(sorted(missing))} were not asked")
+            raise Unknown(f"{', '.join(sorted(missing))} were not tried")
         return found
 
-    return without_complaints("one instance of each part at a time", complaints)
+    return without_complaints("one eviction in each workload at a time", complaints)

@@ -1,4 +1,4 @@
-"""Does a part fail silently? Every container's restarts and last end, now and throughout a watched time."""
+"""Detects silent failures from containers' restart counts and last termination states."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import PartState
 
 _OUT_OF_MEMORY = "OOMKilled"
-# How a machine's runtime tells that a container went away together with its machine: nobody saw it end.
+# Reason and exit code that the runtime reports for a container that was lost together with its node.
 _UNSEEN = ("Unknown", 255)
 # Ordinary steps on the way to a running container; every other reason to wait is a failure.
 _STARTING = ("ContainerCreating", "PodInitializing")
@@ -36,7 +36,7 @@ class End:
 
 @dataclass(frozen=True, slots=True)
 class ContainerRestarts:
-    """One container of one instance."""
+    """One container of one pod."""
 
     part: str  # the workload's name
     pod: str
@@ -48,13 +48,13 @@ class ContainerRestarts:
 
     @property
     def key(self) -> tuple[str, str]:
-        """What stays the same over restarts, and does not when the instance is replaced."""
+        """Stable across container restarts; changes when the pod is replaced."""
         return self.uid, self.container
 
 
 @dataclass(frozen=True, slots=True)
 class Lives:
-    """All containers of all parts at one moment, and how many instances each part is set to."""
+    """All containers of all workloads at one moment, and how many pods each workload is set to."""
 
     lives: Sequence[ContainerRestarts]
     desired: Mapping[str, int]
@@ -65,17 +65,17 @@ class Lives:
         return f"{len(self.lives)} containers, {sum(one.restarts for one in self.lives)} restarts"
 
     def by_key(self) -> dict[tuple[str, str], ContainerRestarts]:
-        """Each container by what identifies it."""
+        """The containers by pod UID and name."""
         return {one.key: one for one in self.lives}
 
 
 def read_lives(system: Installation) -> Lives:
-    """Every container of every part. Raises Unknown when a part has no instance at all."""
+    """Every container of every workload. Raises Unknown when a workload has no pod at all."""
     states = system.parts.states()
     lives = [life for state in states for life in _of_part(system, state)]
     missing = {state.name for state in states} - {life.part for life in lives}
     if missing or not lives:
-        raise Unknown(f"{', '.join(sorted(missing)) or 'the shop'} has no instance that could be watched")
+        raise Unknown(f"{', '.join(sorted(missing)) or 'the system'} has no pod to watch")
     desired = {state.name: state.desired for state in states}
     delivered = {state.name: state.changed for state in states if state.changed}
     return Lives(lives, desired, delivered, history.spans(system.cluster))
@@ -91,7 +91,7 @@ def _of_part(system: Installation, state: PartState) -> Iterator[ContainerRestar
 
 
 def read_life(part: str, metadata: Json, entry: Json) -> ContainerRestarts:
-    """One container from what Kubernetes tells of it."""
+    """Parses one container status."""
     waiting = str(entry.get("state", {}).get("waiting", {}).get("reason", ""))
     last = _end(entry.get("lastState", {})) or _end(entry.get("state", {}))
     number = int(entry.get("restartCount", 0))
@@ -107,12 +107,12 @@ def _end(state: Json) -> End | None:
 
 
 def have_not_failed() -> ComplaintMatcher[Lives]:
-    """Matches when no container waits in vain, and none has ended badly since delivery but by a fault of the suite."""
+    """Matches when no container is stuck waiting, or has crashed since the rollout outside an injected fault."""
 
     def complaints(seen: Lives) -> list[str]:
         return [*_stuck(seen), *(text for one in seen.lives for text in _past(one, seen))]
 
-    return without_complaints("no part that has failed since delivery or is kept from starting", complaints)
+    return without_complaints("no container that has crashed since the rollout or is stuck waiting", complaints)
 
 
 def _past(one: ContainerRestarts, seen: Lives) -> Iterator[str]:
@@ -126,7 +126,7 @@ def _past(one: ContainerRestarts, seen: Lives) -> Iterator[str]:
 
 def _stuck(seen: Lives) -> list[str]:
     waiting = [one for one in seen.lives if one.waiting and one.waiting not in _STARTING]
-    return [f"{one.container} of {one.pod} is kept from running: {one.waiting}" for one in waiting]
+    return [f"{one.container} of {one.pod} is stuck waiting: {one.waiting}" for one in waiting]
 
 
 def go_on_undisturbed(before: Lives) -> ComplaintMatcher[Lives]:
@@ -135,7 +135,7 @@ def go_on_undisturbed(before: Lives) -> ComplaintMatcher[Lives]:
     def complaints(now: Lives) -> list[str]:
         known = before.by_key()
         found = [
-            f"{one.container} of {one.pod} was restarted during the watched minute{_why(one)}"
+            f"{one.container} of {one.pod} was restarted during the observation{_why(one)}"
             for one in now.lives
             if one.restarts > (known[one.key].restarts if one.key in known else 0)
         ]
@@ -152,6 +152,6 @@ def _replaced(before: Lives, now: Lives) -> Iterator[str]:
     present = now.by_key().keys()
     for part, desired in before.desired.items():
         gone = sorted({one.pod for one in before.lives if one.part == part and one.key not in present})
-        # What an autoscaler gives back is no failure.
+        # A scale-down by the HPA is no failure.
         if len(gone) > max(0, desired - now.desired.get(part, 0)):
             yield f"{', '.join(gone)} is gone and was replaced"

@@ -1,4 +1,4 @@
-"""Releases: a new version that is rolled out under customers' eyes, and one that cannot work."""
+"""Rolls out a new version, or a defective one, under traffic, and checks the rollout."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
 from holdfast.clients.answers import cause_of
 from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
@@ -22,16 +22,16 @@ from holdfast.scenario.world import World
 from holdfast.workloads.hung_instance import in_service
 from holdfast.workloads.replacement import begin_to_count
 
-_TAKEN_BACK_S = 400.0  # seconds after which the janitor takes a release back, also when the suite has died
+_TAKEN_BACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
 _NEXT_S = 300.0  # seconds until the next workload of a website may be released
-_ANSWER_S = 3.0  # seconds for one answer of an instance
-_LOOK_EVERY_S = 0.5  # seconds between two looks at who serves
+_ANSWER_S = 3.0  # seconds for one answer of a pod
+_LOOK_EVERY_S = 0.5  # between two reads of the endpoints
 _STUCK = "ProgressDeadlineExceeded"
 _COMPLETE = "NewReplicaSetAvailable"
 _VERSION_LABEL = "app.kubernetes.io/version"
-_RELEASED = "holdfast.dev/released"  # annotation by which instances are made anew, as `kubectl rollout restart` does it
-_NEW = "2.0.0"  # the version that a release brings: another one than the shop is installed with
-# What makes a version one that cannot work, by the words of the feature.
+_RELEASED = "holdfast.dev/released"  # annotation that forces new pods, like `kubectl rollout restart`
+_NEW = "2.0.0"  # the version that a release sets; it must differ from the installed one
+# Container patches that make a version defective, keyed by the features' wording.
 _DEFECTS: Mapping[str, Callable[[str], Json]] = {  # from the present image
     "a program that cannot be downloaded": lambda image: {"image": missing_image(image)},
     "a wrong database address": lambda _: {"env": [{"name": "POSTGRES_HOST", "value": "nowhere.invalid"}]},
@@ -45,32 +45,32 @@ class Release:
     system: Installation
     injection: Injection
     at: float  # on the suite's clock, before it began
-    old: Sequence[Pod]  # instances of before
+    old: Sequence[Pod]  # the pods before the rollout
     desired: int
-    version: str  # that instances are to report; empty where nobody tells them, and for one that cannot work
+    version: str  # that the pods must report; empty when none is set, and for a defective release
     part: str = ""  # the workload; empty: the application
-    works: bool = True  # False: it never becomes complete, and is in effect until it is taken back
+    works: bool = True  # False: it never completes, and is in effect until it is rolled back
 
 
 @dataclass(frozen=True, slots=True)
 class Rollout:
-    """The Deployment and its instances at one moment."""
+    """The Deployment and its pods at one moment."""
 
     body: Json
     pods: Sequence[Pod]
-    serving: frozenset[str]  # addresses in service
+    serving: frozenset[str]  # ready endpoint addresses
 
     @property
     def reason(self) -> str:
-        """What the cluster reports of the release."""
+        """The reason of the Deployment's Progressing condition."""
         conditions = self.body.get("status", {}).get("conditions", [])
         return next((str(one.get("reason", "")) for one in conditions if one["type"] == "Progressing"), "")
 
     @property
     def gap(self) -> list[str]:
-        """The setting by which nobody serves for a while in every release, if it is set so."""
+        """The strategy setting that leaves no pod serving during a rollout, if there is one."""
         setting = gap_in_rollout(self.body)
-        return [f"all old instances are ended before a new one starts ({setting})"] if setting else []
+        return [f"all old pods are terminated before a new one starts ({setting})"] if setting else []
 
     def __str__(self) -> str:
         return f"{self.reason}; {', '.join(map(str, self.pods))}"
@@ -79,7 +79,7 @@ class Rollout:
 def release(world: World, part: str = "") -> Release:
     """Rolls out the same application, or another workload, under another version.
 
-    Where the scenario speaks of a website, everything that serves it is made anew, from the inside outwards.
+    If the scenario's subject is a website, all its workloads are restarted, backends first.
     """
     system = world.installation
     if world.subject not in system.profile.web:
@@ -104,13 +104,13 @@ def release_defect(defect: str, world: World) -> Release:
 
 
 def missing_image(image: str) -> str:
-    """An image of the same repository that nobody can publish: under a name, a stranger could have his program run."""
+    """An impossible digest in the same repository; an unused name or tag could be published by an attacker."""
     repository = re.sub(r"(:[^:/@]+)?(@.*)?$", "", image, count=1)
     return f"{repository}@sha256:{'0' * 64}"  # the length of a digest
 
 
 def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
-    """What can be released, by the words of the features; `parts` are the names of what has instances."""
+    """The releases, keyed by the features' wording; `parts` are workload names."""
     return {
         "a new version": release,
         **{f"a new version of the {part}": partial(release, part=part) for part in parts},
@@ -119,7 +119,7 @@ def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
 
 
 def _changed(system: Installation, container: Json, labels: Json, part: str = "") -> Json:
-    """How the instances of a workload, of the application unless another is named, are described otherwise."""
+    """A pod template patch for a workload (default: the application)."""
     name = system.profile.entry(part or system.application).container
     return {"metadata": {"labels": labels}, "spec": {"containers": [{"name": name, **container}]}}
 
@@ -129,7 +129,7 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
     name = part or system.application
     entry = system.profile.entry(name)
     if entry.kind != "Deployment":
-        raise Unknown(f"the {name} is a {entry.kind}: a release of one is not known")
+        raise Unknown(f"the {name} is a {entry.kind}: only a Deployment can be rolled out")
     begin_to_count(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     ready, at = injector(world), SYSTEM_CLOCK.now()
@@ -139,18 +139,14 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
 
 
 def look_at(system: Installation, part: str = "") -> Rollout:
-    """The release of a workload, of the application unless another is named, as it stands."""
+    """The current rollout state of a workload (default: the application)."""
     name = part or system.application
     body = system.cluster.get("deployments", system.profile.entry(name).name, system.namespace)
     return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)))
 
 
-def _pause(deadline: Deadline) -> None:
-    SYSTEM_CLOCK.sleep(deadline.left(at_most=_LOOK_EVERY_S))
-
-
 def demand_complete(world: World, limit: float) -> None:
-    """Raises Broken unless the release is reported complete in time and every instance reports its version."""
+    """Raises Broken unless the release is reported complete in time and every pod reports its version."""
     story = world.things.get(Release)
     reason = f"A release was not complete within {limit:g} s"
 
@@ -176,15 +172,15 @@ def _troubles(story: Release, seen: Rollout) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class Versions:
-    """What each instance says its version is."""
+    """The version that each pod reports."""
 
     told: Mapping[str, str]
     desired: int
-    old: Sequence[str]  # instances of before that are still in service
+    old: Sequence[str]  # old pods that are still endpoints
 
 
 def versions(world: World) -> Versions:
-    """Asks every instance that is in service."""
+    """Asks every pod that is in service."""
     story, system = world.things.get(Release), world.installation
     pods = system.parts.ready_pods(system.application)
     answers = {pod.name: system.instance(pod).send("GET", system.version_page, within=_ANSWER_S) for pod in pods}
@@ -195,18 +191,18 @@ def versions(world: World) -> Versions:
 
 
 def all_report(version: str) -> ComplaintMatcher[Versions]:
-    """Matches when the desired number of instances reports this version and none of before is left."""
+    """Matches when the desired number of pods reports this version and no old pod serves."""
 
     def complaints(seen: Versions) -> list[str]:
         found = [f"{name} reports {told}" for name, told in seen.told.items() if told != version]
-        found += [f"{len(seen.told)} of {seen.desired} instances"] if len(seen.told) < seen.desired else []
+        found += [f"{len(seen.told)} of {seen.desired} pods"] if len(seen.told) < seen.desired else []
         return found + [f"{name} of the former version still serves" for name in seen.old]
 
-    return without_complaints(f"every instance in version {version}", complaints)
+    return without_complaints(f"every pod in version {version}", complaints)
 
 
 def demand_stuck(world: World, limit: float) -> None:
-    """Raises Broken unless the release is reported as stuck in time, every old instance serving at every look."""
+    """Raises Broken unless the release is reported as stuck in time, every old pod serving at every look."""
     story, system = world.things.get(Release), world.installation
 
     def look(_: Deadline) -> Rollout:
@@ -223,7 +219,7 @@ def demand_stuck(world: World, limit: float) -> None:
     )
     reason = f"A release that cannot work was not reported as stuck within {limit:g} s"
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.at))
-    world.eventually(look, matcher, left, reason, pause=_pause)
+    world.eventually(look, matcher, left, reason, pause=steadily(_LOOK_EVERY_S))
     _attach("The release was reported as stuck", limit, story)
 
 
@@ -233,32 +229,32 @@ def _attach(what: str, limit: float, story: Release) -> None:
 
 
 def _not_serving(story: Release, seen: Rollout) -> list[str]:
-    """Old instances that are missing, restarted or out of service, if fewer than desired are left."""
+    """Old pods that are missing, restarted or out of service, if fewer than desired are left."""
     now = {pod.uid: pod for pod in seen.pods if pod.ready and not pod.leaving and pod.ip in seen.serving}
     well = [pod for pod in story.old if pod.uid in now and now[pod.uid].restarts == pod.restarts]
-    wanted = min(story.desired, int(seen.body["spec"].get("replicas", 1)))  # the autoscaler may have taken one back
+    wanted = min(story.desired, int(seen.body["spec"].get("replicas", 1)))  # the HPA may have scaled down
     if len(well) >= wanted:
         return []
     gone = ", ".join(pod.name for pod in story.old if pod not in well)
-    return [*seen.gap, f"{len(well)} of {wanted} old instances serve ({gone} do not)"]
+    return [*seen.gap, f"{len(well)} of {wanted} old pods serve ({gone} do not)"]
 
 
 def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[str]:
-    """New instances that are sent requests although they cannot work."""
+    """New pods that are sent requests although they cannot work."""
     known = {pod.uid for pod in story.old}
     new = [pod for pod in seen.pods if pod.uid not in known and pod.ip in seen.serving]
     answers = {pod.name: system.instance(pod).send("GET", system.ready_page, within=_ANSWER_S) for pod in new}
     bad = [f"{name} ({cause_of(one)})" for name, one in answers.items() if one.status != 200]
-    return [f"instances receive requests although they do not answer: {', '.join(bad)}"] if bad else []
+    return [f"pods receive requests although they do not answer: {', '.join(bad)}"] if bad else []
 
 
 def take_back(world: World) -> None:
-    """Puts the former version back, as its owner would."""
+    """Rolls the release back."""
     injector(world).end(world.things.get(Release).injection)
 
 
 def open_releases(world: World) -> list[Injection]:
-    """Those of the scenario that have not been taken back, the last one first."""
+    """The scenario's releases that are not rolled back yet, newest first."""
     made = world.things.find(Injector)
     return [one for one in reversed(made.open) if isinstance(one.fault, Released)] if made else []
 
@@ -270,7 +266,7 @@ def is_stuck(world: World) -> bool:
 
 
 def released_parts(world: World) -> Sequence[str]:
-    """The workloads that the scenario has released: all that serve a website, if it speaks of one."""
+    """The workloads that the scenario has rolled out: all of a website's, if that is its subject."""
     story, system = world.things.find(Release), world.installation
     if story is None:
         return []
@@ -284,7 +280,7 @@ def under_way(world: World) -> list[str]:
 
 
 def demand_no_remains(world: World) -> None:
-    """Raises Broken unless only the instances of before are there, unharmed, as if nothing had been released."""
+    """Raises Broken unless only the old pods remain, ready and without restarts."""
     story, system = world.things.get(Release), world.installation
 
     def complaints(seen: Rollout) -> list[str]:
@@ -295,6 +291,6 @@ def demand_no_remains(world: World) -> None:
         whole = rolled_out(seen.body) and seen.reason == _COMPLETE
         return found if whole else [*found, f"the former version is reported {seen.reason or 'nothing'}"]
 
-    matcher: ComplaintMatcher[Rollout] = without_complaints("only the instances of before, unharmed", complaints)
+    matcher: ComplaintMatcher[Rollout] = without_complaints("only the old pods, without restarts", complaints)
     within = world.suite.limits.settle
     world.eventually(lambda _: look_at(system), matcher, within, "Something of a release that was taken back remains")

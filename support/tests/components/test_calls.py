@@ -137,13 +137,13 @@ def test_a_second_trouble_of_a_service_takes_the_place_of_the_first(running: Pro
 
 def test_a_fault_that_met_no_call_proves_nothing(scene: Any) -> None:
     VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
-    with pytest.raises(Unknown, match=f"nobody has called the {PRICE} while its calls were disturbed"):
+    with pytest.raises(Unknown, match=f"the {PRICE} was not called while its calls were disturbed"):
         scene.clean_ups[0]()
 
 
 def test_a_proxy_that_knows_no_such_service_is_noticed(running: ProxyCluster, scene: Any) -> None:
     proxy = proxy_of(running.installation)
-    with pytest.raises(Unknown, match="nobody calls the gateway through the proxy, only the stock service and the "):
+    with pytest.raises(Unknown, match="the proxy has no route to the gateway, only to the stock service and the "):
         proxy.route("gateway")
     fault = replace(proxy, routes={"gateway": "unknown"}).disturbance("gateway", "kind=cut", 20)
     with pytest.raises(FaultFailed, match="must be disturbed"):
@@ -185,10 +185,10 @@ def test_calls_are_counted_for_each_request(running: ProxyCluster) -> None:
     counted = eventually(lambda _: count(proxy, STOCK, requests), all_of_them, 5, "Calls must be in the log")
     assert called(1).complaints(counted) == [f"more than 1 calls to the {STOCK} for counted-2: 2"]
     assert called(0).matches(count(proxy, PRICE, requests))
-    with pytest.raises(Unknown, match="no request with an id was answered"):
+    with pytest.raises(Unknown, match="no request with an ID was answered"):
         count(proxy, STOCK, [])
     running.call(PRICE, request="")
-    with pytest.raises(Unknown, match="a call tells no id"):
+    with pytest.raises(Unknown, match="a call has no request ID"):
         eventually(lambda _: count(proxy, PRICE, requests), called(1), 5, "The call must be in the log")
 
 
@@ -222,9 +222,9 @@ QUERY = span("query", "look", "stock", 13, 30, span_kind="client", db_system="po
     [
         ([PAGE, CALL, LOOK, QUERY], ""),
         ([PAGE], "only gateway is in the trace"),
-        ([PAGE, CALL], "nothing shows how long the service took that was called by call of gateway"),
-        ([CALL, LOOK, {**QUERY, "references": []}], "the trace is torn"),
-        ([PAGE, CALL, {**LOOK, "duration": 200_000}], "look of stock was not under way within call of gateway"),
+        ([PAGE, CALL], "there is no span of the service that was called by call of gateway"),
+        ([CALL, LOOK, {**QUERY, "references": []}], "the trace has no single root"),
+        ([PAGE, CALL, {**LOOK, "duration": 200_000}], "look of stock lies outside its parent span call of gateway"),
     ],
 )
 def test_a_trace_shows_each_service_that_was_called(spans: list[dict[str, Any]], complaint: str) -> None:

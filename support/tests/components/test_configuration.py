@@ -165,7 +165,7 @@ def test_a_secret_from_elsewhere_is_named_but_not_shown(seen: Any, words: str) -
     [
         (changed(environment={"LOG_LEVEL": "DEBUG"}), "redis-0 works with LOG_LEVEL=DEBUG, configured is value-1"),
         (changed(environment={"HOST": "other"}), "redis-0 works with HOST=other"),
-        (changed(env=[]), "nobody uses redis-config"),
+        (changed(env=[]), "no pod uses redis-config"),
     ],
 )
 def test_a_setting_that_is_not_in_use_is_named(seen: Any, words: str) -> None:
@@ -177,7 +177,7 @@ def test_a_setting_that_is_not_in_use_is_named(seen: Any, words: str) -> None:
 def test_another_version_is_named() -> None:
     matcher = in_use.tell_the_configured_version()
     assert matcher.matches(USED)
-    assert "django-a tells version 0.9.0" in mismatch(
+    assert "django-a reports version 0.9.0" in mismatch(
         matcher, replace(USED, versions=Versions("1.0.0", {"django-a": "0.9.0"}))
     )
-    assert "no instance" in mismatch(matcher, replace(USED, versions=None))
+    assert "no pod" in mismatch(matcher, replace(USED, versions=None))

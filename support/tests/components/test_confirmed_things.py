@@ -68,7 +68,7 @@ def test_what_is_lost_or_doubled_is_told(template: Write) -> None:
     assert "1 duplicated (writes-000499)" in mismatch(is_all_there(), seen(kept, attempts))
     del notes.notes[1:21]  # the first is the one that was tried out
     told = mismatch(is_all_there(), seen(kept, attempts))
-    assert told.startswith("confirmed things are missing: 20")
+    assert told.startswith("acknowledged writes are missing: 20")
 
 
 def test_what_was_surely_refused_must_not_be_there() -> None:
@@ -84,14 +84,14 @@ def test_too_few_say_nothing() -> None:
 
 def test_a_page_that_says_the_same_of_what_nobody_has_written_proves_nothing() -> None:
     notes, blind = Notes(), Write(path="/notes", body={"key": "{id}"}, read="/start")
-    with pytest.raises(Unknown, match="shows it as often as what nobody has written"):
+    with pytest.raises(Unknown, match="shows it as often as a name that was never written"):
         try_out(way(notes), blind, LEDGER)
 
 
 def test_a_website_that_cannot_be_written_to_or_read_is_not_judged() -> None:
     notes = Notes()
     notes.broken = lambda _: True
-    with pytest.raises(Unknown, match="a customer cannot write, and nothing was broken on purpose"):
+    with pytest.raises(Unknown, match="a write fails before any fault is injected"):
         try_out(way(notes), BY_NAME, LEDGER)
     notes.broken = lambda _: False
     kept = try_out(way(notes), BY_NAME, LEDGER)
@@ -107,7 +107,7 @@ def test_everything_can_be_removed_again() -> None:
     kept.remove(write(kept, 3))
     assert notes.notes == []
     notes.broken = lambda _: True
-    with pytest.raises(Unknown, match="2 things that customers have written could not be removed"):
+    with pytest.raises(Unknown, match="2 written records could not be deleted"):
         kept.remove(write(kept, 1))
 
 

@@ -35,7 +35,7 @@ def memory(early: float, late: float) -> Endurance:
     [
         ("process_open_fds", "a needs more connections and files with every request: 10, then 40"),
         ("process_threads", "a needs more threads"),
-        ("process_start_time_seconds", "a did not live to the end"),
+        ("process_start_time_seconds", "a was restarted or replaced"),
     ],
 )
 def test_neither_connections_nor_threads_may_pile_up_and_a_restart_frees_nothing(figure: str, words: str) -> None:
@@ -46,8 +46,8 @@ def test_memory_may_grow_a_little_and_not_more() -> None:
     assert needs_no_more().matches(memory(60, 67))
     assert needs_no_more().matches(memory(200, 219))
     assert "a needs more memory with every request: 60 MB, then 90 MB" in mismatch(needs_no_more(), memory(60, 90))
-    assert "a did not live to the end" in mismatch(needs_no_more(), Endurance({"a": {MEMORY: 1}}, {}))
-    with pytest.raises(Unknown, match="no instance tells"):
+    assert "a was restarted or replaced" in mismatch(needs_no_more(), Endurance({"a": {MEMORY: 1}}, {}))
+    with pytest.raises(Unknown, match="no pod exports"):
         needs_no_more().matches(Endurance({}, {}))
 
 

@@ -22,6 +22,7 @@ from holdfast.autoscaler.samples import Sample
 from holdfast.base.errors import Refusal
 from holdfast.base.progress import Steps
 from holdfast.base.waiting import Unknown
+from holdfast.checks import load_ramp
 from holdfast.clusters import load_generator
 from holdfast.clusters.embedded import programs
 from holdfast.faults.intents import ByPatch
@@ -33,7 +34,6 @@ from holdfast.profiles import load_profile
 from holdfast.profiles.observer import Source
 from holdfast.quota import usage
 from holdfast.scenario.workloads import Workload, read_pod
-from holdfast.web import load_ramp
 from support.tests.components.test_capacity import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
 from support.tests.fakes.faults_fakes import FakeCluster, machine
@@ -206,7 +206,7 @@ def test_a_crowd_is_judged_by_the_moments_at_which_each_was_to_come() -> None:
         LoadResult((*served[:95], *(replace(one, outcome="fail") for one in served[95:])), 100), 10
     )
     assert (got.requests, got.failed, round(got.p95, 3)) == (100, 5, 0.6)
-    with pytest.raises(Unknown, match="did not come as planned"):
+    with pytest.raises(Unknown, match="did not keep its schedule"):
         load_ramp.what_they_got(LoadResult(tuple(served), 200), 10)
 
 

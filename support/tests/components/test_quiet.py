@@ -32,8 +32,8 @@ def lives(*found: restarts.ContainerRestarts, desired: int = 1, faults: Any = ()
         (replace(LIFE, last=KILLED), "redis of redis-0 ended with Error (137) at 2026-01-01 12:05"),
         (replace(LIFE, last=restarts.End("OOMKilled", 0, KILLED.at)), "ended with OOMKilled"),
         (replace(LIFE, last=restarts.End("Error", 1, None)), "at an unknown time"),
-        (replace(LIFE, waiting="CrashLoopBackOff"), "is kept from running: CrashLoopBackOff"),
-        (replace(LIFE, waiting="ImagePullBackOff"), "is kept from running: ImagePullBackOff"),
+        (replace(LIFE, waiting="CrashLoopBackOff"), "is stuck waiting: CrashLoopBackOff"),
+        (replace(LIFE, waiting="ImagePullBackOff"), "is stuck waiting: ImagePullBackOff"),
     ],
 )
 def test_a_part_that_has_failed_is_named(life: restarts.ContainerRestarts, words: str) -> None:
@@ -65,9 +65,9 @@ def test_an_end_by_a_fault_of_the_suite_is_not_blamed() -> None:
 @pytest.mark.parametrize(
     ("now", "words"),
     [
-        (lives(replace(LIFE, restarts=2, last=KILLED)), "redis of redis-0 was restarted during the watched minute"),
+        (lives(replace(LIFE, restarts=2, last=KILLED)), "redis of redis-0 was restarted during the observation"),
         (lives(LIFE, replace(LIFE, uid="u1", pod="redis-1", restarts=1)), "redis of redis-1 was restarted"),
-        (lives(replace(LIFE, waiting="CrashLoopBackOff")), "is kept from running"),
+        (lives(replace(LIFE, waiting="CrashLoopBackOff")), "is stuck waiting"),
         (lives(replace(LIFE, uid="u9", restarts=0)), "redis-0 is gone and was replaced"),
     ],
 )

@@ -37,18 +37,18 @@ def budget_of(*quotas: dict[str, Any], limits: dict[str, Any] | None = None) -> 
 IDLE = {"metadata": {"name": "idle"}, "spec": {"hard": {"pods": "0"}, "scopes": ["BestEffort"]}, "status": {}}
 
 BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
-    (lambda: budget_of(seen_quota(pods="18")), "the budget has pods 18 instead of 30"),
-    (lambda: budget_of(seen_quota(pods=None)), "the budget has pods nothing instead of 30"),
-    (lambda: budget_of(seen_quota(ingresses="3")), "the budget has ingresses 3 instead of nothing"),
-    (lambda: budget_of(seen_quota(), seen_quota(pods="25")), "the budget has pods 25 instead of 30"),
+    (lambda: budget_of(seen_quota(pods="18")), "the quota has pods 18 instead of 30"),
+    (lambda: budget_of(seen_quota(pods=None)), "the quota has pods nothing instead of 30"),
+    (lambda: budget_of(seen_quota(ingresses="3")), "the quota has ingresses 3 instead of nothing"),
+    (lambda: budget_of(seen_quota(), seen_quota(pods="25")), "the quota has pods 25 instead of 30"),
     (lambda: budget_of(seen_quota(), {**seen_quota(pods="5"), "metadata": {"name": "cap"}}), "ResourceQuota q and cap"),
-    (lambda: budget_of(), "there is no budget at all"),
-    (lambda: budget_of(seen_quota(), IDLE), "a budget of its own for BestEffort was not agreed"),
-    (lambda: budget_of(IDLE), "there is no budget at all"),
-    (lambda: budget_of(seen_quota(), limits={"type": "Pod"}), "the max of a single instance has cpu nothing instead"),
+    (lambda: budget_of(), "there is no ResourceQuota"),
+    (lambda: budget_of(seen_quota(), IDLE), "a scoped ResourceQuota for BestEffort was not agreed"),
+    (lambda: budget_of(IDLE), "there is no ResourceQuota"),
+    (lambda: budget_of(seen_quota(), limits={"type": "Pod"}), "the max of a container has cpu nothing instead"),
     (
         lambda: budget_of(seen_quota(), limits={**RANGE, "default": {"cpu": "1", "memory": "128Mi"}}),
-        "the default of a single instance has cpu 1 instead of 0.2",
+        "the default of a container has cpu 1 instead of 0.2",
     ),
     (lambda: budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "1"}}), "a rule about min was not agreed"),
     (lambda: budget_of(seen_quota(), limits={**RANGE, "type": "Pod"}), "a rule for every Pod was not agreed"),
@@ -75,7 +75,7 @@ def test_a_stricter_rule_beside_the_agreed_one_is_named() -> None:
     agreed = budget_of(seen_quota())
     stricter = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
     both = replace(agreed, ranges=[stricter, *agreed.ranges])
-    said = "the max of a single instance has memory 536870912 and 1073741824 in different rules"
+    said = "the max of a container has memory 536870912 and 1073741824 in different LimitRanges"
     assert said in mismatch(is_as_agreed(), both)
     assert is_as_agreed().matches(replace(agreed, ranges=[*agreed.ranges] * 2))
 
@@ -114,9 +114,9 @@ def without_sizes(**resources: Any) -> quota.AdmissionAttempt:
 def test_something_without_sizes_is_given_the_agreed_ones() -> None:
     matcher = quota.has_the_agreed_sizes(PROFILE)
     assert matcher.matches(without_sizes())
-    assert "largest size has cpu nothing" in mismatch(matcher, without_sizes(limits={"memory": "128Mi"}))
-    assert "reserved size has memory 33554432 instead of" not in mismatch(matcher, without_sizes(requests=None))
-    assert "reserved size has memory nothing" in mismatch(matcher, without_sizes(requests=None))
+    assert "its limit has cpu nothing" in mismatch(matcher, without_sizes(limits={"memory": "128Mi"}))
+    assert "request has memory 33554432 instead of" not in mismatch(matcher, without_sizes(requests=None))
+    assert "request has memory nothing" in mismatch(matcher, without_sizes(requests=None))
     assert "exceeded quota" in mismatch(matcher, newcomer("does not say what it needs", None, "exceeded quota"))
 
 
@@ -164,7 +164,7 @@ def test_every_line_of_the_budget_is_compared_with_its_need() -> None:
         ([capacity.Line("pods", Decimal(23), Decimal(18))], "quota forbids further pods: pods: 23 of 18 needed"),
         ([capacity.Line("pods", Decimal(28), Decimal(30))], "pods: 28 of 30 needed, 6.7 % left"),
         ([capacity.Line("limits.cpu", Decimal(19), Decimal(20))], "limits.cpu: 19 of 20 needed, 5.0 % left"),
-        ([], "no budget at all"),
+        ([], "no ResourceQuota"),
     ],
 )
 def test_a_line_without_room_is_named(lines: Any, words: str) -> None:
@@ -251,7 +251,7 @@ def test_shared_unused_and_missing_volumes_are_named() -> None:
             {"pods": "18"},
             {"pods": "17"},
             2,
-            ["quota forbids further pods: 17 of 18 are there, 2 more would be the largest size"],
+            ["quota forbids further pods: 17 of 18 are there, 2 more are needed for maxReplicas"],
         ),
         ({"count/pods": "18"}, {"count/pods": "18"}, 1, ["quota forbids further pods: 18 of 18 are there, 1 more"]),
         ({"services": "1"}, {"services": "1"}, 2, []),

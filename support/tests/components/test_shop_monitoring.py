@@ -168,15 +168,15 @@ def test_figures_of_exactly_the_running_instances_are_accepted() -> None:
     [
         (replace(USAGE, announced="MissingEndpoints"), "autoscaler has no metrics: metrics API not available"),
         (replace(USAGE, error="503"), "metrics API not available (503)"),
-        (replace(USAGE, figures=[]), "nothing is known of a"),
+        (replace(USAGE, figures=[]), "there are no metrics of a"),
         (replace(USAGE, running={}), "nothing runs"),
-        (replace(USAGE, running={}), "a is told of and does not run"),
-        (replace(USAGE, figures=[replace(FIGURE, age=61.0)]), "the figures of a are 61 s old"),
+        (replace(USAGE, running={}), "a has metrics and does not run"),
+        (replace(USAGE, figures=[replace(FIGURE, age=61.0)]), "the metrics of a are 61 s old"),
         (replace(USAGE, figures=[replace(FIGURE, age=-9.0)]), "are -9 s old"),
         (replace(USAGE, figures=[replace(FIGURE, containers={})]), "django is missing"),
         (
             replace(USAGE, figures=[replace(FIGURE, containers={"django": (Decimal(0), Decimal(9))})]),
-            "uses 0 proc",
+            "uses 0 cores",
         ),
     ],
 )
@@ -203,7 +203,7 @@ def test_the_figures_of_guests_are_not_judged() -> None:
     cluster.put("podmetrics", {"metadata": {"name": "guest"}, "timestamp": "2020-01-01T00:00:00Z"}, "shop")
     assert usage.is_known(60).matches(usage.read(system))
     cluster.put("podmetrics", {"metadata": {"name": "gone"}, **fresh}, "shop")
-    assert "gone is told of and does not run" in mismatch(usage.is_known(60), usage.read(system))
+    assert "gone has metrics and does not run" in mismatch(usage.is_known(60), usage.read(system))
 
 
 def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -267,7 +267,7 @@ def test_lines_with_the_agreed_fields_are_accepted() -> None:
         ({"pod": "other"}, "pod is not django-a"),
         ({"version": "0"}, "version is not 1.0.0"),
         ({"level": "LOUD"}, "LOUD is no level"),
-        ({"ts": "yesterday"}, "a line without a moment"),
+        ({"ts": "yesterday"}, "a line without a timestamp"),
         ({"event": "job_started"}, "lacks job_id"),
         (json.dumps({"ts": LINE["ts"], "level": "INFO"}), "lacks msg"),
     ],
@@ -303,7 +303,7 @@ def test_journals_without_secrets_are_accepted() -> None:
             "password found in the log of a Django pod (django-a, event started)",
         ),
         ("Y29ycmVjdC1ob3JzZQ==", "password found"),
-        (TOKEN.split(".")[2], "token found in the log of a Django pod (django-a, a line of its own form)"),
+        (TOKEN.split(".")[2], "token found in the log of a Django pod (django-a, an unstructured line)"),
         ("eyJhbGciOiJ.eyJzdWIiOiJ4.abcdefgh", "token found"),
     ],
 )
@@ -330,9 +330,9 @@ def test_requests_are_followed_from_the_front_to_the_worker() -> None:
     assert matcher.matches(good), mismatch(matcher, good)
     half = {**both, "background worker": {"job_started"}}
     for found, words in (
-        (replace(good, traced=False), "the trace that a customer sends"),
+        (replace(good, traced=False), "the trace ID sent with the request"),
         (replace(good, known={**known, "a sale": {"front": {"request"}}}), "a sale cannot be found in the log of Dj"),
         (replace(good, known={"a sale": both}), "an order for a valuation cannot be found"),
-        (replace(good, known={**known, order: half}), "job_finished without the number of an order"),
+        (replace(good, known={**known, order: half}), "job_finished without the request ID of an order"),
     ):
         assert words in mismatch(matcher, found)

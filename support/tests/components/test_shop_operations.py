@@ -41,7 +41,7 @@ def test_one_that_was_in_service_for_too_long_is_named() -> None:
 def test_every_other_instance_must_have_served() -> None:
     assert hung_instance.all_served().matches(hung_instance.Others({"django-2": SERVED}))
     bad = hung_instance.Others({"django-2": replace(SERVED, failed=2, errors={"time is over": 2})})
-    assert mismatch(hung_instance.all_served(), bad) == "django-2: 2 of 200 looks failed: 2 x time is over"
+    assert mismatch(hung_instance.all_served(), bad) == "django-2: 2 of 200 requests failed: 2 x time is over"
     for nothing in ({}, {"django-2": replace(SERVED, attempts=10)}):
         with pytest.raises(Unknown):
             hung_instance.all_served().matches(hung_instance.Others(nothing))
@@ -62,10 +62,10 @@ def test_one_of_each_part_is_accepted() -> None:
     [
         (
             {"second_refused": "", "budgets": 0},
-            "no disruption budget: two instances were evicted at once (application: a",
+            "no PodDisruptionBudget: two pods were evicted at once (application: a",
         ),
-        ({"second_refused": ""}, "two instances were evicted at once (application: a and b)"),
-        ({"first_refused": "needs 2"}, "application: the first instance was refused: needs 2"),
+        ({"second_refused": ""}, "two pods were evicted at once (application: a and b)"),
+        ({"first_refused": "needs 2"}, "application: the first eviction was refused: needs 2"),
     ],
 )
 def test_a_part_that_gives_too_much_or_too_little_is_named(change: dict[str, Any], words: str) -> None:
@@ -103,7 +103,7 @@ def test_old_instances_in_service_are_enough() -> None:
     ],
 )
 def test_an_old_instance_that_does_not_serve_is_named(seen: rollout.Rollout) -> None:
-    assert rollout._not_serving(STORY, seen) == ["1 of 2 old instances serve (django-2 do not)"]
+    assert rollout._not_serving(STORY, seen) == ["1 of 2 old pods serve (django-2 do not)"]
 
 
 def test_the_cause_of_a_replacement_that_cannot_start_is_told() -> None:
@@ -116,7 +116,7 @@ def test_every_instance_must_report_the_version() -> None:
     matcher, told = rollout.all_report("2.0.0"), rollout.Versions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
     assert matcher.matches(told)
     assert "b reports 1.0.0" in mismatch(matcher, replace(told, told={"a": "2.0.0", "b": "1.0.0"}))
-    assert "1 of 2 instances" in mismatch(matcher, replace(told, told={"a": "2.0.0"}))
+    assert "1 of 2 pods" in mismatch(matcher, replace(told, told={"a": "2.0.0"}))
     assert "a of the former version still serves" in mismatch(matcher, replace(told, old=["a"]))
 
 

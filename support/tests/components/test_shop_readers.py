@@ -130,10 +130,10 @@ def test_what_an_instance_works_with_is_asked_of_the_instance(memory: Memory) ->
 
 def test_an_instance_that_cannot_be_asked_is_unknown(memory: Memory) -> None:
     memory.told = ExecResult("", "no such file", 1)
-    with pytest.raises(Unknown, match="does not tell"):
+    with pytest.raises(Unknown, match="cannot be read"):
         in_use.ask_instances(system_of(memory))
     memory.objects["pods"] = []
-    with pytest.raises(Unknown, match="no instance"):
+    with pytest.raises(Unknown, match="no ready pod"):
         in_use.ask_instances(system_of(memory))
 
 
@@ -226,5 +226,5 @@ def test_the_lives_of_all_parts_are_read(memory: Memory) -> None:
     assert lives.desired["redis"] == 1
     assert restarts.go_on_undisturbed(lives).matches(lives)
     memory.objects["pods"] = [one for one in memory.objects["pods"] if one["metadata"]["name"] != "nginx-0"]
-    with pytest.raises(Unknown, match="nginx has no instance"):
+    with pytest.raises(Unknown, match="nginx has no pod"):
         restarts.read_lives(system_of(memory))

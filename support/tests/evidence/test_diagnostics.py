@@ -101,12 +101,12 @@ def test_instances_and_machines_say_why() -> None:
     killed = {"lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137, "finishedAt": stamp(5)}}}
     waiting = {"state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 10s"}}}
     found = named(collect(FakeCluster(pods=[pod("db-0", restarts=2, ready=False, **killed, **waiting)]), "shop"))
-    assert "CrashLoopBackOff" in found["instances"]
-    assert "main was OOMKilled, exit code 137" in found["instances"]
-    assert "0 of 1" in found["instances"]
-    assert "Ready is Unknown: NodeStatusUnknown" in found["machines"]
-    assert "node.kubernetes.io/unreachable" in found["machines"]
-    assert "MemoryPressure" not in found["machines"]
+    assert "CrashLoopBackOff" in found["pods"]
+    assert "main was OOMKilled, exit code 137" in found["pods"]
+    assert "0 of 1" in found["pods"]
+    assert "Ready is Unknown: NodeStatusUnknown" in found["nodes"]
+    assert "node.kubernetes.io/unreachable" in found["nodes"]
+    assert "MemoryPressure" not in found["nodes"]
 
 
 def test_logs_of_present_and_former_containers_are_redacted() -> None:
@@ -156,8 +156,8 @@ def test_nothing_that_cannot_be_read_raises() -> None:
     found = named(collect(FakeCluster(events=refused, nodes=refused, pods=refused), "shop"))
     assert found == {
         "events": "could not be read: Forbidden (403): pods is forbidden",
-        "machines": "could not be read: Forbidden (403): pods is forbidden",
-        "instances": "could not be read: Forbidden (403): pods is forbidden",
+        "nodes": "could not be read: Forbidden (403): pods is forbidden",
+        "pods": "could not be read: Forbidden (403): pods is forbidden",
     }
 
 

@@ -83,7 +83,7 @@ def kept(asked: AskedFor) -> bool:
 def test_a_refusal_without_a_budget_is_never_green() -> None:
     asked = AskedFor("site", "a", "b", "", VIOLATES, 1)
     assert kept(asked)
-    with pytest.raises(Unknown, match="no disruption budget covers it"):
+    with pytest.raises(Unknown, match="no PodDisruptionBudget covers it"):
         kept(replace(asked, budgets=0))
 
 

@@ -1,1 +1,1 @@
-"""What a chat is told through its Slack-compatible webhook."""
+"""Notifications through a Slack-compatible webhook."""

@@ -1,4 +1,4 @@
-"""Messages in Slack's mrkdwn, which has neither tables nor a way to escape its own signs."""
+"""Messages in Slack's mrkdwn, which has neither tables nor escapes for its markup."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def outcome(verdict: Verdict, failures: Sequence[Failure]) -> str:
 
 
 def text(words: str) -> str:
-    """Words that are shown as they are: they format nothing, link nothing and call nobody."""
+    """Escapes text so that it causes no formatting, links or mentions."""
     plain = re.sub(r"(?<![^\W_])_", "\uff3f", inert(words).translate(_LOOKALIKES))  # italics begin before a word
     return html.escape(plain, quote=False)
 

@@ -1,7 +1,7 @@
-"""Says when a run begins to break things.
+"""Announces the start of fault injection in the chat.
 
-The process that breaks them may run in a pod, and does not know the chat's address, which is a secret. It leaves a note
-among the results, and `holdfast test` passes it on.
+The process that injects faults may run in a pod and does not know the webhook URL, which is a secret. It writes a note
+into the results folder, and `holdfast test` forwards it.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _EVERY_S = 0.2  # seconds between two looks
 
 
 def note(words: str) -> None:
-    """Leaves these words to be passed on, once however often they are left."""
+    """Writes a note to be forwarded; repeated notes are sent once."""
     file = results_dir() / f"{hashlib.sha256(words.encode()).hexdigest()}{_NOTE}"
     unfinished = file.with_name(f".{file.stem}")
     file.parent.mkdir(parents=True, exist_ok=True)
@@ -30,7 +30,7 @@ def note(words: str) -> None:
 
 @contextmanager
 def passed_on(results: Path, tell: Callable[[str], object]) -> Iterator[None]:
-    """Tells each note that appears among these results while the block runs."""
+    """Calls `tell` with each note that appears in the results folder while the block runs."""
     seen, over = set(results.glob(f"*{_NOTE}")), threading.Event()
 
     def look() -> None:

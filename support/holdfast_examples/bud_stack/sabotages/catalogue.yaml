@@ -276,7 +276,7 @@
   kind: switch
   change: "projects-stored-late: budapp confirms a new project, and stores it three seconds later"
   must_fail: [BS-405]
-  named_cause: "confirmed things are missing"
+  named_cause: "acknowledged writes are missing"
   origin: own
   steps: [{switch: projects-stored-late}]
   restart: [Deployment/budapp]

@@ -15,7 +15,7 @@
   kind: switch
   change: "constant-health: the stock service calls itself healthy without asking its database"
   must_fail: [HD-343]
-  named_cause: "say that they are ready, and receive requests"
+  named_cause: "pass their readiness probe, and receive requests"
   origin: published product
   steps: [{switch: constant-health}]
 - id: HD-S-03
@@ -106,7 +106,7 @@
   kind: switch
   change: "shared-number: the gateway passes on the number of whoever came last"
   must_fail: [HD-201]
-  named_cause: "requests were logged under another customer's number"
+  named_cause: "requests were logged under another request's ID"
   origin: general
   steps: [{switch: shared-number}]
 - id: HD-S-17
@@ -223,7 +223,7 @@
   kind: live
   change: "Deployment api-gateway is renewed all at once (strategy Recreate)"
   must_fail: [HD-363]
-  named_cause: "all old instances are ended before a new one starts"
+  named_cause: "all old pods are terminated before a new one starts"
   origin: own
   steps:
     - patch: {kind: deployment, name: api-gateway, body: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}
@@ -242,7 +242,7 @@
   kind: live
   change: "ConfigMap hello-dd-settings DRAIN_S=0 for api-gateway: instances end at once when asked to"
   must_fail: [WB-102, WB-104]
-  named_cause: "requests were cut off while an instance ended"
+  named_cause: "requests were cut off while a pod terminated"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:
@@ -252,7 +252,7 @@
   kind: live
   change: "Deployment api-gateway without a readiness check"
   must_fail: [WB-104, WB-105]
-  named_cause: "instances receive requests although they do not answer"
+  named_cause: "pods receive requests although they do not answer"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:
@@ -295,7 +295,7 @@
   kind: switch
   change: "one-in-fifty-lost: the stock service confirms one of fifty new products and does not store it"
   must_fail: [WB-107]
-  named_cause: "confirmed things are missing"
+  named_cause: "acknowledged writes are missing"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/stock-website.yaml
   steps: [{switch: one-in-fifty-lost}]
@@ -303,7 +303,7 @@
   kind: live
   change: "api-gateway without a disruption budget"
   must_fail: [WB-108]
-  named_cause: "two instances were evicted at once"
+  named_cause: "two pods were evicted at once"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps: [{delete: {kind: poddisruptionbudget, name: api-gateway}}]
@@ -311,7 +311,7 @@
   kind: live
   change: "Deployment api-gateway with a single instance"
   must_fail: [WB-102, WB-103]
-  named_cause: "there is only one instance"
+  named_cause: "there is only one replica"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website-alone.yaml
   steps:

@@ -130,7 +130,7 @@
   kind: live
   change: "Deployment celery-worker, liveness command replaced by an import of the library"
   must_fail: [JS-405]
-  named_cause: "hung worker was never restarted (check only imports)"
+  named_cause: "the hung container was never restarted (the probe only imports)"
   origin: "defect known in the real system"
   steps:
     - patch:
@@ -245,7 +245,7 @@
   kind: live
   change: "Deployment django without readiness, liveness and startup checks"
   must_fail: [JS-803, JS-854, JS-1102]
-  named_cause: "instances receive requests although they do not answer"
+  named_cause: "pods receive requests although they do not answer"
   origin: "defect known in the real system (checks satisfied by a redirect)"
   steps:
     - patch:
@@ -261,7 +261,7 @@
   kind: live
   change: "all PodDisruptionBudgets deleted"
   must_fail: [JS-805]
-  named_cause: "no disruption budget: two instances were evicted at once"
+  named_cause: "no PodDisruptionBudget: two pods were evicted at once"
   origin: general
   steps:
     - delete: {kind: poddisruptionbudget, name: django-pdb}
@@ -329,7 +329,7 @@
   kind: live
   change: "Deployment django, env APP_VERSION=0.9.0: the old version is still running"
   must_fail: [JS-104]
-  named_cause: "tells version 0.9.0"
+  named_cause: "reports version 0.9.0"
   origin: own
   steps:
     - patch:
@@ -352,7 +352,7 @@
   kind: live
   change: "Service django-service, publishNotReadyAddresses true, and instances that need 8 s to start"
   must_fail: [JS-802]
-  named_cause: "django-service leads to instances that are not ready"
+  named_cause: "django-service leads to pods that are not ready"
   origin: own
   steps:
     - patch: {kind: service, name: django-service, body: {spec: {publishNotReadyAddresses: true}}}
@@ -371,7 +371,7 @@
   kind: live
   change: "Deployment nginx, liveness probe that fails in the first seconds of every minute"
   must_fail: [JS-102]
-  named_cause: "was restarted during the watched minute"
+  named_cause: "was restarted during the observation"
   origin: own
   steps:
     - patch:
@@ -462,7 +462,7 @@
   kind: live
   change: "HorizontalPodAutoscaler django-hpa, behavior.scaleDown.selectPolicy Disabled"
   must_fail: [JS-853]
-  named_cause: "the extra instances were not given back"
+  named_cause: "the extra replicas were not removed"
   origin: own
   steps:
     - patch:

@@ -181,10 +181,13 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
         liveness.is_revived(),
         REVIVAL,
         [
-            (replace(REVIVAL, restarts=0, check="python3 -c import celery"), "never restarted (check only imports)"),
-            (replace(REVIVAL, restarts=0), "hung worker was never restarted; it is checked by: tick-fresh"),
+            (
+                replace(REVIVAL, restarts=0, check="python3 -c import celery"),
+                "never restarted (the probe only imports)",
+            ),
+            (replace(REVIVAL, restarts=0), "the hung container was never restarted; liveness command: tick-fresh"),
             (replace(REVIVAL, restarts=2), "restarted 2 times"),
-            (replace(REVIVAL, because_of_liveness=False), "nobody tells"),
+            (replace(REVIVAL, because_of_liveness=False), "no event shows"),
             (replace(REVIVAL, idle="is not among the workers"), "it is not among the workers"),
         ],
     ),

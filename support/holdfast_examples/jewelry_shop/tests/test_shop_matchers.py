@@ -167,7 +167,7 @@ CASES: dict[str, Callable[[], Case]] = {
         request_logs.CustomerRequests([OK]),
         (request_logs.CustomerRequests([replace(OK, status=302)]), "302"),
         (request_logs.CustomerRequests([replace(OK, seconds=3)]), "took 3.00 s"),
-        (request_logs.CustomerRequests([]), "nobody asked"),
+        (request_logs.CustomerRequests([]), "no request was sent"),
     ),
     "version": lambda: Case(
         request_logs.come_from(Versions("1.0.0", {})),
@@ -184,7 +184,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "not in the log of the application"),
         (
             request_logs.RequestLogs(frozenset("ab"), {"application": {"d1": frozenset("a")}}, {"application": 3}),
-            "logged under another customer's number: one stands in 3 lines",
+            "logged under another request's ID: one appears in 3 lines",
         ),
     ),
     "spread": lambda: Case(
@@ -194,18 +194,18 @@ CASES: dict[str, Callable[[], Case]] = {
             request_logs.RequestLogs(frozenset("a"), {"application": {"d1": frozenset("a"), "d2": frozenset()}}),
             "d2 has served none",
         ),
-        (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "no ready instance"),
+        (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "no ready pod"),
     ),
     "nobody found": lambda: Case(
         request_logs.find_nobody(),
         request_logs.CustomerRequests([replace(OK, status=404)]),
         (request_logs.CustomerRequests([replace(OK, status=404), OK]), "200"),
-        (request_logs.CustomerRequests([]), "nobody asked"),
+        (request_logs.CustomerRequests([]), "no request was sent"),
     ),
     "unknown": lambda: Case(
         request_logs.know_no_question(),
         request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset()}}),
-        (request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset("a")}}), "front has seen the question"),
+        (request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset("a")}}), "front has logged the request"),
     ),
     "stock left": lambda: Case(
         sales.leaves(9),

@@ -268,7 +268,7 @@
   kind: switch
   change: "drop-request-id: the gateway does not pass the request number on"
   must_fail: [PC-802]
-  named_cause: "cannot be found in the log of scheduler under its number"
+  named_cause: "cannot be found in the log of scheduler under its request ID"
   origin: general
   steps: [{switch: drop-request-id}]
   restart: [Deployment/api-gateway]

@@ -297,7 +297,7 @@
   kind: live
   change: "Deployment monolith is renewed all at once (strategy Recreate)"
   must_fail: [SV-702]
-  named_cause: "all old instances are ended before a new one starts"
+  named_cause: "all old pods are terminated before a new one starts"
   origin: own
   steps:
     - patch: {kind: deployment, name: monolith, body: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}

@@ -218,7 +218,7 @@ def test_a_network_policy_is_named_when_no_answer_comes(world: World, home: Home
     seen: Any = world.installation.observer
     seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
     told = ingress_nodes.visit(world.installation).trouble(2)
-    assert (told[0] == "the network policy lock may keep customers from the front") is named
+    assert (told[0] == "the NetworkPolicy lock may block requests to the front") is named
 
 
 def test_an_error_page_is_no_page(world: World) -> None:
@@ -228,7 +228,7 @@ def test_an_error_page_is_no_page(world: World) -> None:
     other = site.model_copy(update={"contains": "Recipes"})
     assert wrong_with(page, other) == '/start is a page without "Recipes"'
     circling = replace(page, status=302, headers={"location": "/start?key=secret"})
-    assert wrong_with(circling, site).startswith("/start sends customers on to /start: ")
+    assert wrong_with(circling, site).startswith("/start redirects to /start: ")
 
 
 def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
@@ -237,7 +237,7 @@ def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
     seen: Any = world.installation.observer
     seen.broken = lambda _: True
     told = ingress_nodes.visit(world.installation).trouble(2)
-    assert told[0] == "notes leads nowhere: no pod has the labels of its selector, app=fornt"
+    assert told[0] == "notes has no endpoints: no pod has the labels of its selector, app=fornt"
 
 
 def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
@@ -257,7 +257,7 @@ def test_maintenance_asks_for_two_instances_of_whatever_serves_the_website(world
     seen = replacement.ask_for_two_of_each(world)
     assert seen.parts == ["front", "server"]
     assert replacement.one_at_a_time().matches(seen)
-    with pytest.raises(Unknown, match="nothing has two instances"):
+    with pytest.raises(Unknown, match="no workload has two pods"):
         replacement.one_at_a_time().matches(replacement.Maintenance([], []))
 
 
@@ -290,17 +290,17 @@ def test_a_release_that_ends_all_instances_at_once_is_the_cause(world: World, ho
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"type": "Recreate"}
     assert "Recreate" not in why_turned_away(world, CUT)[0]
     world.things.put(rollout.Release(world.installation, NOTHING, 0.0, [], 2, "", "server"))
-    assert why_turned_away(world, CUT) == ["all old instances are ended before a new one starts (strategy Recreate)"]
+    assert why_turned_away(world, CUT) == ["all old pods are terminated before a new one starts (strategy Recreate)"]
 
 
 def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headless(world: World, home: Home) -> None:
     (name, *_) = world.installation.addresses.in_front_of("server")
     spec = home.objects["services", SPACE, name]["spec"]
     spec["publishNotReadyAddresses"] = True
-    assert f"{name} leads to instances that are not ready" in why_turned_away(world, CUT)[0]
+    assert f"{name} leads to pods that are not ready" in why_turned_away(world, CUT)[0]
     assert why_turned_away(world, ["status 500: a defect"]) == [], "whoever has answered was ready"
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
-    assert why_turned_away(world, CUT)[1:] == ["there is only one instance of the front"]
+    assert why_turned_away(world, CUT)[1:] == ["there is only one replica of the front"]
     world.subject = ""  # a system of which more is known than its website
     assert len(why_turned_away(world, ['{"error": "shop_unavailable"}'])) == 1
     spec["clusterIP"] = "None"
@@ -309,14 +309,14 @@ def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headles
 
 def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Home) -> None:
     assert why_turned_away(world, ["no answer: time is over"]) == []
-    assert "cut off while an instance ended" in why_turned_away(world, CUT)[0]
+    assert "cut off while a pod terminated" in why_turned_away(world, CUT)[0]
     template = home.objects["deployments", SPACE, "notes"]["spec"]["template"]
     del template["spec"]["containers"][1]["readinessProbe"]
     assert why_turned_away(world, CUT) == [
-        "instances receive requests although they do not answer: no readiness check of the server"
+        "pods receive requests although they do not answer: no readiness probe of the server"
     ]
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
-    assert why_turned_away(world, CUT) == ["there is only one instance of the front"]
+    assert why_turned_away(world, CUT) == ["there is only one replica of the front"]
     world.subject = ""
     assert why_turned_away(world, CUT) == []
 
@@ -369,6 +369,6 @@ def test_a_readiness_check_that_cannot_notice_a_hanging_instance_is_the_cause(wo
         home.objects["pods", SPACE, pod.name]["spec"]["containers"] = [{"name": "server", **check}]
         return "".join(hung_instance._blind_check(world.installation, pod))
 
-    assert told() == "it has no readiness check"
-    assert "only opens a connection" in told(readinessProbe={"tcpSocket": {"port": 8000}})
+    assert told() == "it has no readiness probe"
+    assert "is a tcpSocket" in told(readinessProbe={"tcpSocket": {"port": 8000}})
     assert told(readinessProbe={"httpGet": {"port": 8000}}) == ""

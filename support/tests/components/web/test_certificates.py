@@ -120,7 +120,7 @@ def test_a_private_authority_counts_only_if_the_profile_names_it(tmp_path: Path,
 @pytest.mark.parametrize("place", ["none/ca.crt", "trust/tls.crt", "spoilt/ca.crt"])
 def test_an_authority_that_cannot_be_read_is_no_broken_promise(tmp_path: Path, home: Home, place: str) -> None:
     secret(home, "spoilt", {"ca.crt": ROOT.pem[:60] + ROOT.pem[120:]})
-    with pytest.raises(Unknown, match=f"PEM certificate at {place}: mend the key `authority`"):
+    with pytest.raises(Unknown, match=f"PEM certificate at {place}: correct the key `authority`"):
         told(tmp_path, home, GOOD.context(), place)
 
 

@@ -116,7 +116,7 @@ def test_the_outage_of_the_rollback_is_told(world: World, monkeypatch: pytest.Mo
     world.things.put(rollout.release(world))
     told = complaints(world)
     assert told.startswith(
-        "all old instances are ended before a new one starts (maxUnavailable: 100% with replicas: 2)"
+        "all old pods are terminated before a new one starts (maxUnavailable: 100% with replicas: 2)"
     )
     assert "while holdfast itself rolled the release back" in told
     assert rollout.open_releases(world) == []

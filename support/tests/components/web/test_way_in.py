@@ -87,7 +87,7 @@ def test_a_refusal_is_red_once_the_observer_is_let_in(tmp_path: Path, home: Home
 def test_a_service_without_endpoints_is_red_behind_any_policy(tmp_path: Path, home: Home) -> None:
     fence(home)
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
-    assert "notes leads nowhere" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).trouble(2)[0]
+    assert "notes has no endpoints" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).trouble(2)[0]
 
 
 def test_one_silent_instance_is_red(tmp_path: Path, home: Home) -> None:

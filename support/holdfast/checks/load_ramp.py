@@ -1,4 +1,4 @@
-"""A crowd of customers that grows: each comes when he comes, whatever the others get."""
+"""Open-loop load that ramps up: requests start on schedule, however slow the responses are."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ _STARTING_S = 60.0  # seconds for the generator to start and to end beside the l
 
 
 def come(world: World, number: int) -> Served:
-    """More and more customers until there are so many; returns when they have gone.
+    """Ramps the load up to `number` clients and returns when it has ended.
 
-    Raises Unknown when they did not come as planned: then nothing is known of so many.
+    Raises Unknown when the generator did not keep its schedule.
     """
     system, ready = world.installation, injector(world)
     generator = load_generator.provide(system.cluster, system.profile.observer, Steps())
@@ -38,13 +38,13 @@ def come(world: World, number: int) -> Served:
 
 
 def what_they_got(result: LoadResult, seconds: float, grows: float = 0.0) -> Served:
-    """Their figures, counted from the moment at which each was to come; attached to the step, too.
+    """Latency and errors, timed from each request's scheduled start; also attached to the step.
 
-    The peak, after the crowd has grown for so many seconds, is also judged alone: a quiet beginning must not hide it.
+    The peak, from `grows` seconds on, is judged separately too, so that the quiet start cannot hide it.
     """
     verdict = result.judge()
     if verdict.kind == "invalid":
-        raise Unknown(f"the crowd did not come as planned: {verdict.reason}")
+        raise Unknown(f"the load generator did not keep its schedule: {verdict.reason}")
     answers_of("a growing crowd", NORMAL, result.attempts).attach()
     failed = [one.error for one in result.attempts if not one.ok]
     waited = sorted(one.end - one.planned for one in result.attempts if one.ok) or [inf]
@@ -55,11 +55,11 @@ def what_they_got(result: LoadResult, seconds: float, grows: float = 0.0) -> Ser
     figures = {"on average": fmean(waited), "95 % within": p95, "99 % within": p99, "95 % at the peak within": peak}
     rows = [(name, f"{value * 1000:.0f} ms") for name, value in figures.items()]
     rows += [
-        ("turned away", f"{len(failed) / result.planned:.1%}"),
+        ("failed", f"{len(failed) / result.planned:.1%}"),
         ("a second", f"{len(waited) / seconds:.0f} answers"),
     ]
-    attach_table("What the crowd got", ["figure", "value"], rows)
+    attach_table("Latency and errors under the load ramp", ["figure", "value"], rows)
     told = [f"{failed.count(text)} x {text}" for text in sorted(set(failed))]
     half = f"half of them took up to {median(waited):.2f} s"  # tells a few slow pages from a slow website
-    # That they were enough is known by now.
+    # needed=0: result.judge() has checked the sample size.
     return Served(len(result.attempts), len(failed), told, max(p95, peak), needed=0, causes=[half])

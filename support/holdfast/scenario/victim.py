@@ -1,0 +1,46 @@
+"""A fault target with the faults that can hit it, keyed by the features' wording."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+from holdfast.base.waiting import Unknown
+from holdfast.scenario.world import World
+
+Loss = Callable[[World], None]
+Trouble = Callable[[World, float], None]
+
+
+@dataclass(frozen=True, slots=True)
+class Victim:
+    """Something that can be hit on purpose: what may happen to it at once, and what may last for some time."""
+
+    name: str
+    losses: Mapping[str, Loss] = field(default_factory=dict)
+    troubles: Mapping[str, Trouble] = field(default_factory=dict)
+
+    def lose(self, world: World, loss: str) -> None:
+        """Lets it happen once. Raises Unknown with what is possible when this is not."""
+        if why := self.impossible(loss=loss):
+            raise Unknown(why)
+        self.losses[loss](world)
+
+    def suffer(self, world: World, trouble: str, seconds: float) -> None:
+        """Lets it last for so long. Raises Unknown with what is possible when this is not."""
+        if why := self.impossible(trouble=trouble):
+            raise Unknown(why)
+        self.troubles[trouble](world, seconds)
+
+    def impossible(self, loss: str = "", trouble: str = "") -> str:
+        """Why this loss or trouble cannot happen to it; empty when it can."""
+        if loss and loss not in self.losses:
+            return self._possible(loss)
+        return self._possible(f"{trouble} for some time") if trouble and trouble not in self.troubles else ""
+
+    def fates(self) -> list[str]:
+        """Everything that can happen to it."""
+        return [*self.losses, *(f"{trouble} for ... seconds" for trouble in self.troubles)]
+
+    def _possible(self, refused: str) -> str:
+        return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
