@@ -1,4 +1,4 @@
-"""What a scenario has to undo: registered at the line after it came into being, undone in reverse order."""
+"""A scenario's cleanup stack: actions are registered as resources are created, and run in reverse order."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Refusals: what a user did or lacks, in one sentence with the remedy, each kind with an exit code of its own."""
+"""Refusals: user errors and unmet preconditions, each with one sentence, a remedy and an exit code."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ class ExitCode(IntEnum):
     OK = 0
     PROMISE_BROKEN = 1
     USAGE = 2
-    NO_PLATFORM = 10  # no kubeconfig, or nobody answers at its address
+    NO_PLATFORM = 10  # no kubeconfig, or the API server does not answer
     WRONG_CONTEXT = 11
     MISSING_RIGHT = 12
     UNKNOWN_TAG = 13
@@ -24,7 +24,7 @@ class ExitCode(IntEnum):
     BUILD_FAILED = 20  # a registry is away or a build step ended with an error
     PLATFORM_FAILED = 21  # the platform did not become ready
     INTERRUPTED = 130  # 128 + SIGINT, as shells report it
-    UNREAD = 141  # 128 + SIGPIPE: nobody read the output to its end
+    UNREAD = 141  # 128 + SIGPIPE
 
 
 class Refusal(Exception):

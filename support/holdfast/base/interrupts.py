@@ -1,4 +1,4 @@
-"""Ctrl-C and SIGTERM: what runs is ended early, what cleans up after it is not; only a second signal ends that, too."""
+"""SIGINT and SIGTERM: the first interrupts the run but not its cleanup; a second interrupts that too."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from types import FrameType
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
 ONCE_MORE = "Once more ends it at once; the cluster then takes faults back by itself."
-CALLER_VARIABLE = "HOLDFAST_CALLER"  # the process without which a run is not to go on
+CALLER_VARIABLE = "HOLDFAST_CALLER"  # PID of the parent process with which a run must end
 _PR_SET_PDEATHSIG = 1  # of prctl(2)
 Handler = Callable[[int, FrameType | None], None]
 
 
 def raised(number: int, _frame: FrameType | None) -> None:
-    """A handler that makes every signal a KeyboardInterrupt, which behave ends a scenario in good order for."""
+    """A handler that raises KeyboardInterrupt, on which behave ends a scenario cleanly."""
     raise KeyboardInterrupt(signal.Signals(number).name)
 
 
@@ -61,10 +61,7 @@ def put_off(then: Callable[[str], object]) -> Iterator[None]:
 
 
 def end_with_caller() -> None:
-    """Has this process sent SIGTERM when the command that started it is killed, which can pass nothing on.
-
-    Only Linux does so.
-    """
+    """Requests SIGTERM when the parent process dies (PR_SET_PDEATHSIG; Linux only)."""
     caller = os.environ.pop(CALLER_VARIABLE, "")
     if caller and sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM.value)

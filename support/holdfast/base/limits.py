@@ -1,6 +1,6 @@
-"""Technical patience: how long the suite waits for machinery before it gives up, by name, with one scale factor.
+"""Technical timeouts by name, with one scale factor.
 
-None of these is a promise. What the business was promised stands in the features and is never scaled.
+None of them is a promise: promised limits are in the features, and are never scaled.
 """
 
 from __future__ import annotations
@@ -12,12 +12,12 @@ from holdfast.base.settings import settings_from
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Seconds by name. On a slow machine HOLDFAST_PATIENCE multiplies all of them."""
+    """Timeouts in seconds. HOLDFAST_PATIENCE multiplies them for a slow host."""
 
     connect: float = (
         1.5  # an API server answers in milliseconds; a refusal must come within 5 s, of which starting takes 3
     )
-    observer_ready: float = 240.0  # first install: a stranger's machines pull the image, about 400 MB
+    observer_ready: float = 240.0  # first install: the nodes pull the image, about 400 MB
     shop_answer: float = 12.0  # one call to the shop: its own database deadline of 10 s and 2 s of travel
     short_answer: float = 5.0  # one SQL, Redis or HTTP question that is answered from memory
     at_rest: float = 15.0  # until labels and streams have settled after whatever came before
@@ -26,7 +26,7 @@ class Limits:
     warm_up: float = 60.0  # until the probes have confirmed the writes that a verdict needs
     settle: float = 60.0  # until the probes have confirmed as many writes after the fault
     fault_effect: float = 60.0  # until an injected fault is seen to have taken effect
-    rejoin: float = 120.0  # until a returned member streams again: rewinding or cloning (B6)
+    rejoin: float = 120.0  # until a returned member streams again, after a rewind or clone
     journal: float = 30.0  # until the lines of a finished run are read back
     clean_up: float = 30.0  # one clean-up action
 
@@ -41,5 +41,5 @@ class Limits:
 
 
 def patiently(seconds: float) -> float:
-    """A technical limit of making a platform, where there is no run with its table. Refusal when the factor is none."""
+    """Scales a timeout outside of a run, as in `holdfast up`. Raises Refusal for an invalid HOLDFAST_PATIENCE."""
     return seconds * settings_from().patience

@@ -1,4 +1,4 @@
-"""One at a time among the processes of this machine. The kernel frees a lock when its holder ends, however it ends."""
+"""Host-wide locks with flock, which the kernel releases however the holder exits."""
 
 from __future__ import annotations
 
@@ -19,10 +19,9 @@ _UNNAMED = "another holdfast command"
 
 @contextmanager
 def alone(path: Path, doing: str = _UNNAMED, met: Callable[[str], object] = lambda _: None) -> Iterator[None]:
-    """Holds the lock of a file while the block runs; whoever comes second waits. The file goes away with the lock.
+    """Holds an exclusive lock on a file during the block, and then deletes the file.
 
-    `doing` and the number of this process are what a second one is told: its `met` is called with them before it waits,
-    and may raise instead.
+    A second caller waits. Before that, its `met` is called with the holder's `doing` and PID, and may raise instead.
     """
     with _held(path, met) as file:
         file.truncate(0)
@@ -31,8 +30,8 @@ def alone(path: Path, doing: str = _UNNAMED, met: Callable[[str], object] = lamb
         try:
             yield
         finally:
-            if _is_at(path, file):  # `down` may have removed it, and somebody else have made one of that name
-                path.unlink(missing_ok=True)  # before the lock is freed: who waits for it then makes a new file
+            if _is_at(path, file):  # `down` may have deleted it, and another process recreated it
+                path.unlink(missing_ok=True)  # before unlocking, so that a waiter creates a new file
 
 
 @contextmanager
@@ -61,10 +60,9 @@ def _is_at(path: Path, file: IO[str]) -> bool:
 
 @contextmanager
 def cluster_for(doing: str, platform: str, say: Callable[[str], object]) -> Iterator[None]:
-    """This machine's cluster for one command: `up`, a run or a proof. Somebody else's has its Lease for that.
+    """Reserves the local cluster for `up`, a run or a proof. An existing cluster has its Lease instead.
 
-    Waits for an `up` that is at work. Raises Refusal while a run or a proof is: to repair or to change the platform
-    under it would falsify what it finds.
+    Waits for a running `up`. Raises Refusal during a run or proof, whose results a change would falsify.
     """
     if platform == "existing":
         yield
@@ -83,5 +81,5 @@ def cluster_for(doing: str, platform: str, say: Callable[[str], object]) -> Iter
         with alone(state_dir() / "in-use.lock", doing, met):
             yield
     finally:
-        with suppress(OSError):  # it is used, or somebody else has just removed it
+        with suppress(OSError):  # not empty, or already removed
             state_dir().rmdir()  # a refused command leaves no folder behind

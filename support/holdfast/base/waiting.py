@@ -1,7 +1,6 @@
-"""The only place where the suite waits.
+"""All waiting: `eventually` polls until a matcher holds, `throughout` checks that it keeps holding.
 
-`eventually` ends as soon as what it looks at is as promised; `throughout` looks until the time is over. Both carry one
-deadline down into every observation, so that no call blocks past it, and both keep what they saw, and when.
+Both pass one deadline into every observation, so that no call blocks past it, and keep a timeline of what they saw.
 """
 
 from __future__ import annotations
@@ -67,7 +66,7 @@ class Deadline:
 
 @dataclass(frozen=True, slots=True)
 class Sight:
-    """What was seen, and from when on (seconds since the wait began)."""
+    """One observation, at seconds since the wait began."""
 
     at: float
     text: str
@@ -75,7 +74,7 @@ class Sight:
 
 @dataclass(slots=True)
 class Timeline:
-    """The distinct sights of one wait in their order."""
+    """The distinct observations of one wait, in order."""
 
     sights: list[Sight] = field(default_factory=list)
 
@@ -105,7 +104,7 @@ class Unknown(Exception):
 
 
 class AccessDenied(Unknown):
-    """A server runs and does not let the suite in. `certain`: it has said so itself, and no later look will differ."""
+    """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
 
     def __init__(self, message: str, *, certain: bool) -> None:
         super().__init__(message)
@@ -127,14 +126,14 @@ def eventually(
     remark: Callable[[str], object] = lambda _: None,
     clock: Clock = SYSTEM_CLOCK,
 ) -> T:
-    """Looks until `matcher` holds, `within` seconds at most, and returns what then was seen.
+    """Polls until `matcher` holds, for at most `within` seconds, and returns the matching value.
 
-    What goes to and fro is right at some looks: with `lasting` it must have been so at every look for so many seconds.
-    `retrying` lists the exceptions that mean "look again"; any other ends the wait at once. `pause` waits between two
-    looks (a watch that ends with the next change, for instance); without it the pauses grow from 0.25 s to 0.5 s,
-    and to 2 s between looks that take long.
-    After the deadline one fresh look decides. Raises Broken with the timeline, or Unknown when every look failed or the
-    last one came so late that it no longer tells about the deadline.
+    With `lasting`, it must hold at every poll for that many seconds, to catch flapping. Exceptions in `retrying` cause
+    another poll; others propagate. `pause` waits between polls; by default the interval grows from 0.25 s to 0.5 s, and
+    to 2 s if polls are slow.
+
+    After the deadline one last poll decides. Raises Broken with the timeline, or Unknown if every poll failed or the
+    last came too late to say anything about the deadline.
     """
     look: _Look[T] = _Look(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
@@ -191,12 +190,12 @@ def mismatch(matcher: Matcher[T], value: T) -> str:
 
 
 def steadily(seconds: float) -> Callable[[Deadline], None]:
-    """A pause between two looks that does not grow: for what is over in seconds, and where the moment matters."""
+    """A fixed poll interval, for short waits where the moment matters."""
     return lambda deadline: SYSTEM_CLOCK.sleep(deadline.left(at_most=seconds))
 
 
 def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
-    """Long pauses spare the system, and each makes a run later: so they grow long only between costly looks."""
+    """A backoff that grows long only between expensive polls."""
     pause, begun = _FIRST_PAUSE, clock.now()
 
     def wait(deadline: Deadline) -> None:

@@ -1,1 +1,1 @@
-"""Thin clients: one exchange, one deadline, one record; nothing is repeated."""
+"""Thin protocol clients: one request, one timeout, no retries."""

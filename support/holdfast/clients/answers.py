@@ -1,11 +1,11 @@
-"""What the shop's answers mean: the cause behind a refusal, in the words that a person would search for."""
+"""Matchers for HTTP answers, which explain a failure from the answer's error fields."""
 
 from __future__ import annotations
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.http import Answer
 
-# The shop's own codes for "I cannot do that now", as causes. Its own reason follows in the message.
+# Common error codes, explained; any other code is shown as it is.
 _CAUSES = {
     "database_read_only": "application is connected to a follower: read-only transaction",
     "database_unavailable": "application has no answer from its database",

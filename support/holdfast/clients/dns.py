@@ -1,4 +1,4 @@
-"""Questions to a DNS server and its answers, as RFC 1035 writes them: addresses and services, nothing else."""
+"""Encodes DNS queries and decodes responses (RFC 1035), for A and SRV records only."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 ADDRESS, SERVICE = 1, 33  # the types A and SRV
-FOUND, NO_SUCH_NAME = 0, 3  # the codes NOERROR and NXDOMAIN
+FOUND, NO_SUCH_NAME = 0, 3  # the RCODEs NOERROR and NXDOMAIN
 _HEAD, _ENTRY = struct.Struct(">6H"), struct.Struct(">HHIH")  # id, flags, four counts; type, class, lifetime, length
 _INTERNET, _CODE, _POINTER = 1, 0xF, 0xC0  # the class IN; bits of the flags; bits that make a length a pointer
 # An entry of the type OPT (41) says that answers of 4096 bytes can be read, not only of 512.

@@ -1,7 +1,4 @@
-"""A gRPC service as its callers see it: messages are JSON objects, and codes the HTTP statuses that stand for them.
-
-So whatever judges an answer over HTTP judges one over gRPC, too.
-"""
+"""A gRPC client with JSON messages and HTTP status codes, so that the HTTP matchers work for gRPC too."""
 
 from __future__ import annotations
 
@@ -19,7 +16,7 @@ from google.protobuf.message_factory import GetMessageClass
 
 from holdfast.clients.http import Answer, Call, numbered
 
-if TYPE_CHECKING:  # whoever asks for it is above the clients
+if TYPE_CHECKING:  # the observer is a higher layer
     from holdfast.observer.observer import HttpAnswer, Observer
 
 
@@ -39,7 +36,7 @@ class GrpcService:
         self._methods = pool.FindServiceByName(name).methods_by_name
 
     def ask(self, call: Call, within: float = 5.0) -> Answer:
-        """One call; whatever happens is an answer."""
+        """One request; a network error is an answer with status 0."""
         return self.send_all([call], 1, within)[0]
 
     def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = 5.0) -> list[Answer]:

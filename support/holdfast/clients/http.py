@@ -1,4 +1,4 @@
-"""One HTTP exchange as a customer makes it: timed, bounded, never repeated, redirects not followed."""
+"""An HTTP client: timed, with a timeout, without retries or redirects."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from urllib.parse import urlsplit
 
 import httpx
 
-_SHOWN = 300  # characters of an answer in a message; enough for any refusal of the shop
+_SHOWN = 300  # characters of a body quoted in a message
 
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """One exchange that is to be made."""
+    """A request to be sent."""
 
     method: str
     path: str
@@ -37,7 +37,7 @@ class Answer:
     headers: Mapping[str, str] = field(default_factory=dict)
     seconds: float = 0.0
     error: str = ""
-    sent_id: str = ""  # under which it was asked; the answer may tell another one
+    sent_id: str = ""  # the request ID that was sent; the response may carry another
 
     @property
     def body(self) -> Any:
@@ -66,16 +66,16 @@ class Answer:
 
 
 class Way(Protocol):
-    """A way to the shop: through the public entrance, or straight to one instance."""
+    """A route to an HTTP service: through the Ingress, or directly to one pod."""
 
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
     ) -> Answer:
-        """One exchange; whatever happens is an answer."""
+        """One request; a network error is an answer with status 0."""
 
 
 class IngressClient:
-    """Through the public entrance, under the public name."""
+    """Sends requests to the Ingress controller, with the public host name."""
 
     def __init__(self, scheme: str, address: str, host: str, run: str) -> None:
         self.address = address
@@ -95,14 +95,14 @@ class IngressClient:
     def send_form(
         self, path: str, fields: Mapping[str, str], headers: Mapping[str, str] | None = None, within: float = 12.0
     ) -> Answer:
-        """A form filled in and sent, as a browser does it."""
+        """POSTs a URL-encoded form."""
         return self._exchange("POST", path, headers, within, data=dict(fields))
 
     def _exchange(
         self, method: str, path: str, headers: Mapping[str, str] | None, within: float, **content: Any
     ) -> Answer:
         sent = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
-        # An entrance chooses the certificate, and often the site, by the name in the handshake.
+        # An Ingress controller chooses the certificate, and often the site, by SNI.
         content["extensions"] = {"sni_hostname": urlsplit(f"//{sent['Host']}").hostname}
         started = time.monotonic()
         try:
@@ -114,27 +114,26 @@ class IngressClient:
         return Answer(method, path, came.status_code, text, headers, taken, sent_id=sent["X-Request-ID"])
 
     def close(self) -> None:
-        """Closes what is open."""
         self._client.close()
 
 
 def request_id(run: str) -> str:
-    """A new id for one exchange, recognisable as the run's in the system's logs."""
+    """A new request ID that identifies the run in the system's logs."""
     return f"hf-{run}-{secrets.token_hex(6)}"
 
 
 def trace_id(request: str) -> str:
-    """The id of the trace of a request with this id: whoever knows the one finds the other."""
+    """The trace ID, derived from the request ID."""
     return hashlib.sha256(request.encode()).hexdigest()[:32]
 
 
 def traceparent(request: str) -> str:
-    """The header that asks for a trace of a request (W3C Trace Context), whatever share of requests has one."""
+    """A W3C Trace Context header that forces sampling."""
     return f"00-{trace_id(request)}-{secrets.token_hex(8)}-01"
 
 
 def numbered(call: Call, run: str, **headers: str) -> Call:
-    """The same with the numbers by which the system's logs and traces know it. An empty header is not sent at all."""
+    """The call with request ID, correlation ID and traceparent headers. Empty headers are dropped."""
     told = {**headers, "X-Request-ID": request_id(run), **call.headers}
     asked = told["X-Request-ID"]  # the request serves no purpose but its own
     told = {"traceparent": traceparent(asked), "X-Correlation-ID": asked, **told}
@@ -142,7 +141,7 @@ def numbered(call: Call, run: str, **headers: str) -> Call:
 
 
 def _text_of(answer: httpx.Response, end: float) -> str:
-    """The body, as long as it comes in time: the limits of httpx hold for each piece of it."""
+    """Reads the body within the deadline; the library's timeout applies to each read only."""
     pieces = []
     for piece in answer.iter_bytes():
         pieces.append(piece)

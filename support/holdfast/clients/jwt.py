@@ -1,4 +1,4 @@
-"""Sign-ins taken apart and made by the suite itself: genuine ones, and those that no shop may accept."""
+"""Decodes and makes JWTs: valid ones, and forgeries that a service must reject."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ from holdfast.base.waiting import Unknown
 Claims = Mapping[str, Any]
 
 _PARTS = 3  # header, claims, signature
-_AGO_S = 30  # seconds since an expired sign-in ended: no clock of a cluster is that wrong, no leniency that long
-_LATER_S = 600  # seconds that a sign-in made here is good for: longer than any scenario
+_AGO_S = 30  # how long ago an expired token expired: more than any clock skew or leeway
+_LATER_S = 600  # lifetime of a token made here: longer than any scenario
 _DAY_S = 86_400
 _PRIVATE_KEY = "-----BEGIN"
 _KEY_BITS = 2048  # of a key of the suite's own; a shorter one is refused by libraries
@@ -36,16 +36,16 @@ _UNSIGNED = {"alg": "none", "typ": "JWT"}
 
 
 def claims_of(token: str) -> Claims:
-    """What a sign-in says. Raises Unknown when it cannot be read."""
+    """The claims of a token. Raises Unknown if it is no JWT."""
     parts = token.split(".")
     if len(parts) != _PARTS:
-        raise Unknown("the shop's sign-in has no readable form, so none can be forged")
+        raise Unknown("the token is not a JWT, so none can be forged")
     claims: Claims = json.loads(base64.urlsafe_b64decode(parts[1] + "=" * (-len(parts[1]) % 4)))
     return claims
 
 
 def signed(claims: Claims, key: str) -> str:
-    """A sign-in with these claims, signed with this key: a private one in PEM (RS256), or a common one (HS256)."""
+    """A token with these claims: RS256 for a private key in PEM, else HS256."""
     private = key.startswith(_PRIVATE_KEY)
     head = f"{_packed({'alg': 'RS256' if private else 'HS256', 'typ': 'JWT'})}.{_packed(claims)}"
     if private:
@@ -55,26 +55,26 @@ def signed(claims: Claims, key: str) -> str:
 
 @cache
 def _loaded(key: str) -> rsa.RSAPrivateKey:
-    """The key itself; reading it takes longer than a hundred signatures."""
+    """Cached: loading a key takes longer than a hundred signatures."""
     found = load_pem_private_key(key.encode(), None)
     if not isinstance(found, rsa.RSAPrivateKey):
-        raise Unknown("the key that signs the sign-ins is of a kind that the suite does not know")
+        raise Unknown("the JWT signing key is not an RSA key")
     return found
 
 
 def lasting(token: str, key: str, now: datetime) -> str:
-    """The same sign-in as the shop itself would make it: signed with its key, good for a while."""
+    """The token with a later expiry, validly signed."""
     return signed({**claims_of(token), "exp": int(now.timestamp()) + _LATER_S}, key)
 
 
 def expired(token: str, key: str, now: datetime) -> str:
-    """A sign-in that was genuine and has just ended."""
+    """A validly signed token that has just expired."""
     moment = int(now.timestamp())
     return signed({**claims_of(token), "iat": moment - _DAY_S, "exp": moment - _AGO_S}, key)
 
 
 def altered(token: str, key: str, now: datetime) -> str:
-    """A genuine sign-in whose claims were changed afterwards; its signature is the old one."""
+    """The token with changed claims and its old signature."""
     del key, now
     head, _, signature = token.split(".")
     claims = claims_of(token)
@@ -82,8 +82,8 @@ def altered(token: str, key: str, now: datetime) -> str:
 
 
 def signed_elsewhere(token: str, key: str, now: datetime) -> str:
-    """The right claims, signed with a key that is not the shop's, but of the same kind."""
-    other = secrets.token_urlsafe(64)  # as long as the shop's own
+    """Valid claims, signed with another key of the same type."""
+    other = secrets.token_urlsafe(64)
     if key.startswith(_PRIVATE_KEY):
         made = rsa.generate_private_key(public_exponent=65537, key_size=_KEY_BITS)  # 65537: the usual one
         other = made.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
@@ -91,11 +91,11 @@ def signed_elsewhere(token: str, key: str, now: datetime) -> str:
 
 
 def unsigned(token: str, key: str, now: datetime) -> str:
-    """The right claims, and the statement that they need no signature."""
+    """Valid claims with `alg: none`."""
     return f"{_packed(_UNSIGNED)}.{_packed(claims_of(lasting(token, key, now)))}."
 
 
-# What an intruder may come with, by the words of the features; None stands for no sign-in at all.
+# Forgeries by their names in the features; None sends no token.
 FORGERIES: Mapping[str, Callable[[str, str, datetime], str] | None] = {
     "no sign-in": None,
     "an altered sign-in": altered,

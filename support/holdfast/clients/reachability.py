@@ -1,4 +1,4 @@
-"""New connections tried from inside a container with the shell alone: was there an answer, silence, or a refusal?"""
+"""Tests new connections from inside a container, with bash or curl: answered, timed out or refused."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Literal
 from holdfast.kube import Cluster
 
 How = Literal["sql", "redis", "http", "https", "name"]
-_TRAVEL_S = 10.0  # seconds beside the attempts' own time: the API server, and some shells on a busy machine
+_TRAVEL_S = 10.0  # seconds beside the attempts' own time: the API server, and some shells on a busy host
 _AT_ONCE = 4  # attempts side by side: each costs some megabytes, and the smallest container has 48
 _REFUSED = re.compile(r"refused|no route to host|unreachable", re.IGNORECASE)
 _NAMELESS = re.compile(
@@ -64,7 +64,7 @@ wait
 
 @dataclass(frozen=True, slots=True)
 class Way:
-    """One way to try."""
+    """One target to connect to."""
 
     name: str  # of the target, for the reader
     host: str
@@ -122,7 +122,7 @@ def _tried(way: Way, line: str, errors: str) -> Tried:
 def knock(
     cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[Way], within: float
 ) -> list[Tried]:
-    """Whether connections can be made at all, whatever is spoken there; all at once, by one small program.
+    """Tests TCP connects only, in parallel, with one curl process.
 
     Raises ApiError when the container cannot be reached.
     """

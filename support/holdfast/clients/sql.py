@@ -1,4 +1,4 @@
-"""Questions to one database member, asked by the observer inside the cluster."""
+"""SQL queries to one database member, run by the observer inside the cluster."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-if TYPE_CHECKING:  # whoever asks for it is above the clients
+if TYPE_CHECKING:  # the observer is a higher layer
     from holdfast.observer.observer import Observer
 
 Row = Mapping[str, Any]
 
 
 class QuestionFailed(Exception):
-    """A member did not answer a question, or refused it; `sqlstate` is the database's own code, empty if none."""
+    """A query failed or timed out; `sqlstate` is empty if the server sent none."""
 
     def __init__(self, host: str, error: str, sqlstate: str) -> None:
         super().__init__(f"{host}: {error}" + (f" ({sqlstate})" if sqlstate else ""))
@@ -23,7 +23,7 @@ class QuestionFailed(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """Who asks."""
+    """A database login."""
 
     user: str
     password: str
@@ -34,13 +34,13 @@ class Account:
 
 
 def place_of(host: str, port: int) -> tuple[str, int]:
-    """Name and port of a database: a Service may publish another port than its members have, and then brings it."""
+    """Splits `host[:port]`; a Service may publish another port than its pods, and then names it."""
     name, _, own = host.partition(":") if host.count(":") == 1 else (host, "", "")  # more are an address of IPv6
     return name, int(own or port)
 
 
 class SqlClient:
-    """Asks as one account; a new connection for each question, so that an old one hides nothing."""
+    """Queries as one account, each on a new connection so that an old one hides nothing."""
 
     def __init__(self, observer: Observer, account: Account, port: int = 5432) -> None:
         self._observer, self._account, self._port = observer, account, port
@@ -61,7 +61,7 @@ class SqlClient:
         return [dict(zip(answer.columns, row, strict=True)) for row in answer.rows]
 
     def code(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> str:
-        """The database's code for a refusal, empty when the statement was done. Raises QuestionFailed without code."""
+        """The SQLSTATE of a rejected statement, empty on success. Raises QuestionFailed for an error without one."""
         try:
             self.ask(host, statement, params, within)
         except QuestionFailed as error:

@@ -1,4 +1,4 @@
-"""What every platform offers: a cluster that comes up and goes away, images loaded, and faults of its machines."""
+"""The protocols of a cluster provider: create, delete, status, and node faults."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from holdfast.base.errors import ExitCode
 
 @dataclass(frozen=True)
 class NodeState:
-    """One machine of the cluster as the platform sees it from outside."""
+    """One node of the cluster as the platform sees it from outside."""
 
     name: str
     powered: bool
     detail: str
-    since: float = 0.0  # when it was last given power, in seconds of the wall clock; 0: not known
+    since: float = 0.0  # Unix time of its last power-on; 0 if unknown
 
 
 @dataclass(frozen=True)
@@ -32,7 +32,7 @@ class ClusterStatus:
 
 @dataclass(frozen=True)
 class Need:
-    """One thing that `doctor` looks at: is it there, and if not, how to get it."""
+    """One requirement that `doctor` checks, with its remedy."""
 
     what: str
     present: bool
@@ -51,7 +51,7 @@ class ImageArchive:
 
     @property
     def family(self) -> str:
-        """What it is an archive of: its name without the digest. A later one has images of the same names."""
+        """The file name without the digest. Later archives of a family contain images of the same names."""
         return self.path.stem.rpartition("-")[0]
 
 
@@ -60,22 +60,22 @@ Archives = Callable[[], Sequence[ImageArchive]]
 
 
 class NodeFaults(Protocol):
-    """Faults of whole machines. Each arms its own end first, so that it ends also when the caller is killed.
+    """Node faults. Each sets a timer for its own end first, so that it ends even if the caller is killed.
 
     `back_after` is in seconds. The ending calls are idempotent: ending what has ended already is no error.
     """
 
     def power_off(self, node: str, *, back_after: float) -> None:
-        """Cut the power of a machine; every process on it is gone when this returns."""
+        """Cut the power of a node; every process on it is gone when this returns."""
 
     def power_on(self, node: str) -> None:
-        """Give the machine its power back; returns when it has booted, not when Kubernetes calls it ready."""
+        """Give the node its power back; returns when it has booted, not when Kubernetes calls it ready."""
 
     def is_powered(self, node: str) -> bool:
-        """Whether processes of the machine run."""
+        """Whether processes of the node run."""
 
     def cut_off(self, node: str, *, back_after: float) -> None:
-        """Drop every packet between the machine and the others, both ways; what is on it goes on running."""
+        """Drop every packet between the node and the others, both ways; what is on it goes on running."""
 
     def reconnect(self, node: str) -> None:
         """End a cut."""
@@ -84,23 +84,23 @@ class NodeFaults(Protocol):
         """Whether packets pass."""
 
     def freeze(self, node: str, *, back_after: float) -> None:
-        """Stop every process of the machine without ending it."""
+        """Stop every process of the node without ending it."""
 
     def unfreeze(self, node: str) -> None:
-        """Let a frozen machine go on."""
+        """Let a frozen node go on."""
 
     def is_frozen(self, node: str) -> bool:
-        """Whether the machine is frozen."""
+        """Whether the node is frozen."""
 
     def power_off_all(self, *, back_after: float) -> None:
-        """Cut the power of all machines at once."""
+        """Cut the power of all nodes at once."""
 
     def power_on_all(self) -> None:
-        """Give all machines their power back."""
+        """Give all nodes their power back."""
 
 
 class ClusterProvider(Protocol):
-    """A way to have a Kubernetes cluster."""
+    """Provides a Kubernetes cluster."""
 
     name: str
 
@@ -110,7 +110,7 @@ class ClusterProvider(Protocol):
 
     @property
     def node_faults(self) -> NodeFaults | None:
-        """Faults of machines, or None where the platform cannot give them."""
+        """Faults of nodes, or None where the platform cannot give them."""
 
     def up(self, nodes: int, archives: Archives = tuple) -> None:
         """Bring the cluster up or repair it, with the images of `archives()` in it; quick when it runs.
@@ -125,4 +125,4 @@ class ClusterProvider(Protocol):
         """How it stands, without changing anything."""
 
     def doctor(self) -> list[Need]:
-        """What it needs of this machine, and what is missing."""
+        """Checks the requirements on the host."""

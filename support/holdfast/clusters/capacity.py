@@ -1,4 +1,4 @@
-"""Room on the machine: where something is broken, loaded or grows, only one reference system is awake."""
+"""Saves host capacity: during faults, load and scaling, all other example systems are scaled to zero."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from holdfast.clusters.systems import System
 
 @dataclass
 class SystemScheduler:
-    """Gives the machine to one reference system after the other; where the platform is not ours, it does nothing."""
+    """Keeps one example system running at a time; does nothing on an existing cluster."""
 
     platform: ClusterProvider
     steps: Steps = field(default_factory=Steps)
     everybody: Sequence[System] = field(default_factory=lambda: systems.named(systems.ALL))
-    _namespace: str = ""  # of who has it now
+    _namespace: str = ""  # of the system that is running
 
     def make_for(self, namespace: str) -> None:
-        """Let those sleep that live elsewhere, and wake who lives here. Raises Refusal when it does not come back."""
+        """Scales the systems of this namespace up and all others to zero. Raises Refusal if they do not get Ready."""
         if namespace == self._namespace:
             return
         self._namespace = namespace
@@ -30,7 +30,7 @@ class SystemScheduler:
         delivery.wake(here, self.platform, self.steps)
 
     def give_back(self) -> None:
-        """Wake everybody, if anybody may have been put to sleep here."""
+        """Scales all systems up again, if any may have been scaled down."""
         if self._namespace:
             delivery.wake(self.everybody, self.platform, self.steps)
             self._namespace = ""

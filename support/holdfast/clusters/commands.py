@@ -1,4 +1,4 @@
-"""Runs programs of the machine; a failure is one sentence with the program's last words."""
+"""Runs programs on the host; a failure carries the end of the program's output."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Prebuilt programs from conda-forge, installed into the cache by whichever conda client the machine has."""
+"""Prebuilt programs from conda-forge, installed into the cache by whichever conda client the host has."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class Environment:
         return str(json.loads(record.read_text(encoding="utf-8"))["version"])
 
     def install(self, steps: Steps) -> None:
-        """Install it unless it is there. Raises Refusal with the client's last words, which name the package."""
+        """Installs it if missing. Raises Refusal with the client's last output, which names the package."""
         if self.is_there():
             return
         program = client()

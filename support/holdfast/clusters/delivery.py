@@ -1,4 +1,4 @@
-"""Delivers reference systems until every part of them is ready, puts them to sleep and wakes them.
+"""Deploys example systems and waits until they are Ready; scales them to zero ("asleep") and back.
 
 How a system describes itself: support/holdfast/clusters/systems.py.
 """
@@ -31,10 +31,10 @@ from holdfast.clusters.systems import ALL, SETUPS, SHIPPED, System, named
 if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
     from holdfast.kube import Cluster
 
-# Seconds until everything must be ready: the promise's limit (JS-101, bar B13).
+# Timeout until a deployed system is Ready.
 READY_WITHIN_S = 180.0
 USUALLY_S = 50.0
-RETURN_S = 15.0  # usually, after all machines had lost their power
+RETURN_S = 15.0  # usually, after all nodes had lost their power
 ASLEEP_S = 15.0  # usually, until the last program has ended in good order
 MISSING = "is missing"
 # Annotations of the namespace: digests of the manifests and images last applied, and the sabotage that it carries.
@@ -43,7 +43,7 @@ IMAGES = "holdfast.dev/images"
 MARK = "holdfast.dev/sabotage"
 # Annotation of a workload outside of the system that a sabotage has set to another size: the size of before.
 SIZE_BEFORE = "holdfast.dev/size-before"
-# Annotation of a workload that is asleep: its size when it is awake. Whoever takes back a sabotage leaves it alone.
+# Annotation of a workload scaled to zero: its former replica count. Reverting a sabotage leaves it alone.
 AWAKE_SIZE = "holdfast.dev/awake-size"
 STAMP_DIGITS = 12  # 48 bits tell versions apart
 Object = dict[str, Any]
@@ -59,11 +59,10 @@ def archives(systems: Iterable[System], platform: ClusterProvider, steps: Steps)
 
 
 def deliver(system: System, platform: ClusterProvider, steps: Steps, broken: str = "") -> None:
-    """Apply a system and wait until it is ready; a second delivery changes only what differs. Wakes one that sleeps.
+    """Applies a system and waits until it is Ready. Idempotent; scales up a system that is asleep.
 
-    `broken` is the id of the sabotage for which a variant is delivered. A system that carries the mark of an
-    interrupted sabotage is removed first. On a platform that is not ours the system is somebody else's, so nothing is
-    done.
+    `broken` is the ID of the sabotage whose variant is deployed. A system still marked by an interrupted sabotage is
+    removed first. Does nothing on an existing cluster.
     """
     if platform.name == "existing":
         return
@@ -83,10 +82,9 @@ def deliver_all(wanted: Collection[System], platform: ClusterProvider, steps: St
 
 
 def put_to_sleep(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> None:
-    """Take all instances of systems away, and with them their share of the machines; data and sizes are kept.
+    """Scales systems to zero, keeping their data and remembering their replica counts.
 
-    Autoscalers rest by themselves while a workload has no instances. What is not delivered is left out; on a platform
-    that is not ours nothing is put to sleep.
+    An HPA is inactive at zero replicas. Skips systems that are not deployed; does nothing on an existing cluster.
     """
     tired = [(one, awake) for one in _of_ours(systems, platform) if (awake := one.awake_workloads())]
     if not tired:
@@ -100,7 +98,7 @@ def put_to_sleep(systems: Iterable[System], platform: ClusterProvider, steps: St
 
 
 def wake(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> None:
-    """Give systems that sleep their sizes back and wait until they are ready; others are not looked at."""
+    """Restores the replica counts of sleeping systems, and waits until they are Ready."""
     woken = [one for one in _of_ours(systems, platform) if one.restore_awake_sizes()]
     for one in woken:
         with steps.step(f"waking {one.system.name}", usually_s=RETURN_S):
@@ -108,7 +106,7 @@ def wake(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> 
 
 
 def is_asleep(cluster: Cluster, namespace: str) -> bool:
-    """Whether who lives in a namespace was put to sleep."""
+    """Whether a workload in the namespace was scaled to zero by `put_to_sleep`."""
     bodies = [body for kind in ("deployments", "statefulsets") for body in cluster.list(kind, namespace)]
     return any(AWAKE_SIZE in (body["metadata"].get("annotations") or {}) for body in bodies)
 
@@ -130,12 +128,12 @@ def _of_ours(systems: Iterable[System], platform: ClusterProvider) -> list[_Deli
 
 
 def mark(system: System, platform: ClusterProvider, sabotage: str) -> None:
-    """Write down in the cluster that a system is being broken, before it is."""
+    """Annotates the system's namespace with a sabotage, before it is applied."""
     _Delivery(system, platform).annotate(MARK, sabotage)
 
 
 def unmark(system: System, platform: ClusterProvider) -> None:
-    """Write down that a system is whole again, after it is."""
+    """Removes that annotation, after the sabotage is reverted."""
     _Delivery(system, platform).annotate(MARK, None)
 
 
@@ -202,7 +200,7 @@ class _Delivery:
         return bool(present[STAMP] == self._stamp(self.rendered()))
 
     def _reason_to_start_anew(self, present: Object | None = None) -> str:
-        """Why what is there cannot be mended by applying the manifests again; empty when it can."""
+        """Why what is there cannot be reverted by applying the manifests again; empty when it can."""
         present = present or self._namespace_annotations()
         if STAMP in present and present.get(IMAGES) != self._images():
             return "runs images of another build"
@@ -223,7 +221,7 @@ class _Delivery:
         if names := sorted(metadata["name"] for metadata in self._namespaces()):
             ownership.refuse_guests(self.workloads(), self.system)
             self._kubectl("delete", "namespace", *names, "--ignore-not-found", "--wait=true")
-            if "module" in self.system.delivery:  # only whoever brings a program of its own has something outside
+            if "module" in self.system.delivery:  # only a system with its own operator has cluster-scoped objects
                 left = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
                 self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=left)
 
@@ -241,11 +239,11 @@ class _Delivery:
 
     @cached_property
     def powered_since(self) -> dict[str, float]:
-        """When each machine was last given power, in seconds of the wall clock; empty where nobody knows."""
+        """When each node was last given power, in seconds of the wall clock; empty where nobody knows."""
         return {node.name: node.since for node in self.platform.status().nodes if node.since}
 
     def comes_back_by_itself(self) -> bool:
-        """Whether all that it lacks are instances whose machines got their power a moment ago."""
+        """Whether the system only lacks pods whose nodes were just powered on."""
         lately = max(self.powered_since.values(), default=0.0) > time.time() - READY_WITHIN_S
         lacking = self.not_ready()
         return lately and bool(lacking) and not any(complaint.endswith(MISSING) for complaint in lacking)
@@ -285,9 +283,9 @@ class _Delivery:
         self._kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=yaml.safe_dump_all(documents))
 
     def _with_present_sizes(self, documents: list[Object]) -> list[Object]:
-        """A redelivery leaves the size of what an autoscaler steers as it is; the first one sets it.
+        """Keeps the current replica count of workloads under an HPA.
 
-        The present size is repeated, not left out: who leaves out a field that he has set himself resets it to 1.
+        The count is repeated, not omitted: server-side apply resets an omitted field that it owns to 1.
         """
         present = json.loads(self._in_namespace("get", "deployments", "-o", "json"))["items"]
         sizes = {item["metadata"]["name"]: item["spec"]["replicas"] for item in present}
@@ -328,7 +326,7 @@ class _Delivery:
         return [item for item in ours if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
 
     def resize(self, item: Object, size: int, awake: int | None) -> None:
-        """Change the size of a workload and the one that it has when it is awake, both or neither."""
+        """Sets the replica count and the AWAKE_SIZE annotation in one patch."""
         annotation = {AWAKE_SIZE: None if awake is None else str(awake)}  # None takes it away
         patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"replicas": size}})
         self._in_namespace("patch", item["kind"].lower(), item["metadata"]["name"], "--type=merge", f"--patch={patch}")
@@ -367,10 +365,10 @@ class _Delivery:
             SYSTEM_CLOCK.sleep(1.0)  # seconds between two looks
 
     def not_ready(self, *, awake: bool = False) -> list[str]:
-        """Parts that are not complete at their present revision, by name with their figures.
+        """The workloads that are not Ready at their current revision, with their counts.
 
-        An instance that has not started since its machine got its power back is none, whatever the API still says.
-        `awake`: a workload that sleeps is not complete either.
+        A pod that has not started since its node's power-on does not count, whatever its status says. With `awake`,
+        neither does a workload scaled to zero.
         """
         listed = json.loads(self._in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json"))["items"]
         found = {(item["kind"], item["metadata"]["name"]): item for item in listed}
@@ -396,5 +394,5 @@ class _Delivery:
             since = self.powered_since.get(pod["spec"].get("nodeName", ""), 0.0)
             over = pod["metadata"].get("deletionTimestamp") or pod["status"].get("phase") == "Failed"
             if since and not over and not pod_ready(pod, since):
-                lacking.append(f"{pod['metadata']['name']} is not back since its machine got its power")
+                lacking.append(f"{pod['metadata']['name']} is not back since its node was powered on")
         return lacking

@@ -1,4 +1,4 @@
-"""Clusters whose machines are Docker containers, made by k3d or kind.
+"""Clusters whose nodes are Docker containers, made by k3d or kind.
 
 Both have the same add-ons as the embedded platform where they have none of their own. Images are built by its means, as
 root. What k3d and kind are told here follows their documentation. It has not been run with Docker.
@@ -28,18 +28,18 @@ from holdfast.clusters.embedded.routes import Route
 from holdfast.clusters.node_faults import ContainerNodeFaults
 
 CLUSTER = "holdfast"
-LONGEST_S = 600.0  # seconds for one command; making three machines takes about 60
+LONGEST_S = 600.0  # seconds for one command; making three nodes takes about 60
 _READY_WITHIN = "120s"  # for the control plane of a new cluster
 
 
 @dataclass(frozen=True)
 class ClusterTool:
-    """A program that makes clusters, in its own words."""
+    """The command lines of k3d or kind."""
 
     name: str
     label: str  # of each container, with the name of the cluster
-    first: str  # the machine with the control plane
-    create: Callable[[int], tuple[Sequence[str], str]]  # number of machines -> words, and what it reads from its input
+    first: str  # the node with the control plane
+    create: Callable[[int], tuple[Sequence[str], str]]  # number of nodes -> words, and what it reads from its input
     kubeconfig: Sequence[str]
     load: Sequence[str]  # the file of an archive follows
     delete: Sequence[str]
@@ -47,8 +47,8 @@ class ClusterTool:
 
 
 def _create_by_kind(nodes: int) -> tuple[Sequence[str], str]:
-    """The first machine is the control plane and carries pods too."""
-    # kind removes the taint itself from a cluster of one machine only, and fails there when it finds none.
+    """The first node is the control plane and carries pods too."""
+    # kind removes the taint itself from a cluster of one node only, and fails there when it finds none.
     untainted = yaml.safe_dump({"kind": "InitConfiguration", "nodeRegistration": {"taints": []}})
     first = {"role": "control-plane", "kubeadmConfigPatches": [untainted] if nodes > 1 else []}
     roles = [first, *({"role": "worker"} for _ in range(nodes - 1))]
@@ -60,7 +60,7 @@ def _create_by_kind(nodes: int) -> tuple[Sequence[str], str]:
 def _create_by_k3d(nodes: int) -> tuple[Sequence[str], str]:
     """Without those add-ons of k3s that would be in the way of ours."""
     words = ["cluster", "create", CLUSTER, "--servers", "1", "--agents", str(nodes - 1), "--timeout", _READY_WITHIN]
-    # The control plane keeps its address when all machines are started again, and no other container is before it.
+    # The control plane keeps its address when all nodes are started again, and no other container is before it.
     words += ["--subnet", "auto", "--no-lb", "--kubeconfig-update-default=false"]
     unwanted = ("traefik", "servicelb", "metrics-server")
     return [*words, *(word for name in unwanted for word in ("--k3s-arg", f"--disable={name}@server:0"))], ""
@@ -100,7 +100,7 @@ def _root() -> Need:
 
 @dataclass(frozen=True)
 class DockerEngine:
-    """See holdfast.clusters.node_faults.Engine."""
+    """The `node_faults.Engine` for Docker."""
 
     maker: ClusterTool
 
@@ -109,7 +109,7 @@ class DockerEngine:
         return self.maker.name
 
     def _listed(self, *conditions: str) -> list[str]:
-        """The machine with the control plane comes first, also to be started: the others look for it."""
+        """The node with the control plane comes first, also to be started: the others look for it."""
         filters = [f"label={self.maker.label}={CLUSTER}", *conditions]
         words = [word for condition in filters for word in ("--filter", condition)]
         found = _docker("ps", "--all", *words, "--format", "{{.Names}}").split()
@@ -138,7 +138,7 @@ class DockerEngine:
         _docker("unpause", name, check=False)
 
     def started(self) -> dict[str, float]:
-        """When each machine was last given power, in seconds of the wall clock."""
+        """When each node was last given power, in seconds of the wall clock."""
         names = self.names()
         if not names:
             return {}
@@ -146,7 +146,7 @@ class DockerEngine:
         return {name: freshness.seconds(when) for name, when in zip(names, told, strict=True)}
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        """In the network of the machine, with the programs of the host: images of k3s have no nft."""
+        """In the network of the node, with the programs of the host: images of k3s have no nft."""
         process = _docker("inspect", "--format", "{{.State.Pid}}", name).strip()
         own = f"({script}) > /dev/null 2>&1 &" if detached else script
         return run(["nsenter", "--target", process, "--net", "sh", "-c", own], within=LONGEST_S).stdout
@@ -264,12 +264,12 @@ class DockerProvider:
     def load_images(self, archives: Sequence[ImageArchive]) -> None:
         marks = state_dir() / f"{self.name}-archives.json"
         loaded: dict[str, str] = json.loads(marks.read_text()) if marks.exists() else {}
-        # When the first machine was made: a new cluster has none of the images of the old one.
+        # When the first node was made: a new cluster has none of the images of the old one.
         made = _docker("inspect", "--format", "{{.Created}}", self.maker.first).strip()
         for archive in archives:
             key = f"{archive.path.stem}@{made}"
             if loaded.get(archive.family) != key:
-                with self.steps.step(f"loading {archive.path.name} into the machines", usually_s=30):
+                with self.steps.step(f"loading {archive.path.name} into the nodes", usually_s=30):
                     self._make(*self.maker.load, str(archive.path))
                 loaded[archive.family] = key
         marks.write_text(json.dumps(loaded))

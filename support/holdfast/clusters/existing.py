@@ -1,4 +1,4 @@
-"""A cluster that somebody else runs: holdfast neither makes nor removes it, and cannot harm its machines."""
+"""The ClusterProvider for an existing cluster: holdfast neither creates nor deletes it, and has no node faults."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class ExistingProvider:
 
     @property
     def node_faults(self) -> NodeFaults | None:
-        return None  # nobody hands out the power switches of a real data centre
+        return None
 
     def _connect(self) -> Cluster:
         return Cluster.connect(self.files, self.context)

@@ -1,7 +1,6 @@
-"""Tells what the API server knows now from what it remembers of the time before a machine lost its power.
+"""Detects stale pod status after a node's power cut.
 
-A status in the API is what a kubelet last said. After a power cut everything reads as it did before, until the kubelets
-have come back and looked: a pod counts as ready although none of its processes lives.
+A status is what the kubelet last reported, so a pod stays Ready without any process until the kubelet is back.
 """
 
 from __future__ import annotations

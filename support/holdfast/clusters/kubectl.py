@@ -1,4 +1,4 @@
-"""kubectl for people and for deliveries: the one that came with the cluster, else the machine's own."""
+"""Finds and runs kubectl: the one that came with the cluster, else the host's."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast.clusters.commands import CommandFailed
 
 
 def program(platform: ClusterProvider) -> Path:
-    """Where kubectl is, for somebody else's cluster rather the machine's own; refuses where there is none."""
+    """The path of kubectl, preferring the host's for an existing cluster. Raises Refusal if there is none."""
     from holdfast.clusters.embedded import routes
     from holdfast.clusters.embedded.layout import Folders
 
@@ -62,7 +62,7 @@ def run(platform: ClusterProvider, arguments: Sequence[str], *, stdin: str | Non
 
 
 def replace_this_process(arguments: Sequence[str]) -> None:
-    """Become kubectl: its output, its input, its exit code."""
+    """Replaces this process with kubectl for the chosen cluster."""
     from holdfast.clusters import choice
 
     before_command = itertools.takewhile(lambda word: word != "--", arguments)  # what follows is for a container

@@ -1,4 +1,4 @@
-"""Brings the program that makes load into a cluster: in ConfigMaps, so that no registry has to offer an image of it."""
+"""Ships vegeta into a cluster in ConfigMaps, so that it needs no image in a registry."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from holdfast.observer.load import Generator
 from holdfast.profiles.observer import Source
 
 _PART = 1_000_000  # bytes; Kubernetes takes 1,048,576 in one ConfigMap
-_ARCHITECTURE = "kubernetes.io/arch"  # label of a machine: which programs it runs
+_ARCHITECTURE = "kubernetes.io/arch"  # a node label
 
 
 def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
-    """The program, and the architecture of the machines on which it runs. Raises Refusal when it cannot be built."""
+    """The program, and the architecture of the nodes on which it runs. Raises Refusal when it cannot be built."""
     from holdfast.clusters.embedded import programs
     from holdfast.clusters.embedded.layout import Folders
 
@@ -29,12 +29,12 @@ def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
     architecture = next((str(labels[_ARCHITECTURE]) for labels in fit if _ARCHITECTURE in labels), "")
     if not architecture:
         remedy = f"One must be ready, neither cordoned nor tainted, and have the label {_ARCHITECTURE}."
-        raise Refusal("No machine takes the pods that make load.", remedy, ExitCode.PLATFORM_FAILED)
+        raise Refusal("No node can run the load generator.", remedy, ExitCode.PLATFORM_FAILED)
     return programs.build(programs.VEGETA, Folders.of_user(), steps, architecture), architecture
 
 
 def provide(cluster: Cluster, source: Source, steps: Steps) -> Generator:
-    """Builds the program when a machine first needs it; `source` is where the pods come from that run it.
+    """Builds vegeta if needed and installs it; `source` gives the image of the pods that run it.
 
     Raises Refusal when it cannot be built, ApiError when the cluster does not take it.
     """

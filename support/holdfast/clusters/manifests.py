@@ -1,4 +1,4 @@
-"""The objects of a reference system: what its kustomization makes, with what comes out of the module of a program."""
+"""Renders an example system's kustomization, with the manifests that an operator's Go module ships."""
 
 from __future__ import annotations
 
@@ -45,11 +45,11 @@ def _rendered(system: System, folder: Path, kubectl: Callable[..., str]) -> list
 
 
 def of_kinds_of_its_own(documents: list[Object]) -> list[Object]:
-    """The objects of kinds that other objects of the same system make known to the cluster."""
+    """The custom resources whose CRDs are among the same documents."""
     kinds = {one["spec"]["names"]["kind"] for one in documents if one["kind"] == "CustomResourceDefinition"}
     return [one for one in documents if one["kind"] in kinds]
 
 
 def outside_of_namespaces(documents: list[Object]) -> list[Object]:
-    """The objects that do not go with a namespace."""
+    """The cluster-scoped objects."""
     return [one for one in documents if one["kind"] != "Namespace" and "namespace" not in one["metadata"]]

@@ -1,10 +1,8 @@
-"""Ends a fault of machines when its time is over or its run is gone.
+"""Reverts a node fault when it expires or its run dies.
 
-Started before the fault, in a session of its own, so that it outlives the run.
-
-Called as `python -m holdfast.clusters.node_fault_timer MARK RUN PLATFORM END SECONDS NODE...`:
-RUN is the caller's process id, END
-a method of the node faults.
+Started before the fault, in its own session so that it outlives the run, as `python -m
+holdfast.clusters.node_fault_timer MARK RUN PLATFORM END SECONDS NODE...`. RUN is the caller's PID, END a method of
+NodeFaults.
 """
 
 from __future__ import annotations
@@ -28,7 +26,7 @@ def main(arguments: list[str]) -> None:
     while Path(mark).exists() and time.monotonic() < deadline and os.getppid() == int(run):
         SYSTEM_CLOCK.sleep(LOOK_EVERY_S)
     if not Path(mark).exists():
-        return  # somebody ended it already
+        return  # already reverted
     faults = clusters.by_name(platform).node_faults
     if faults is not None:
         for node in nodes:

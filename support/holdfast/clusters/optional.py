@@ -48,7 +48,7 @@ def needed_by(scenarios: Collection[Collection[str]], *, also_for_smoke: bool = 
 
 
 def is_added(name: str) -> bool:
-    """Whether it has been built for this machine."""
+    """Whether it has been built for this host."""
     return programs.path_of(PROGRAMS[name].program, Folders.of_user()).exists()
 
 

@@ -1,4 +1,4 @@
-"""What holdfast has delivered carries its label. Nothing else is scaled, overwritten or removed, whatever its name."""
+"""Ownership by label: holdfast scales, overwrites and deletes only what it has deployed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def pods_of(workloads: Sequence[Object], pods: Sequence[Object]) -> list[str]:
 
 
 def refuse_foreign_namespace(namespaces: Sequence[Object], system: System) -> None:
-    """Raises Refusal when somebody else has made a namespace of the system's name. `namespaces`: their metadata."""
+    """Raises Refusal if the system's namespace exists without holdfast's label. `namespaces`: their metadata."""
     if any(one["name"] == system.namespace and not is_ours(one, system) for one in namespaces):
         raise Refusal(
             f"{system.name} needs the namespace {system.namespace}, which exists and was not made by holdfast.",
@@ -31,7 +31,7 @@ def refuse_foreign_namespace(namespaces: Sequence[Object], system: System) -> No
 
 
 def refuse_guests(workloads: Sequence[Object], system: System) -> None:
-    """Raises Refusal when removing the system's namespace would take somebody else's workloads with it.
+    """Raises Refusal if deleting the system's namespace would also delete foreign workloads.
 
     In a delivery by an earlier release no workload has the label: there guests cannot be told apart.
     """

@@ -1,4 +1,4 @@
-"""Applies a variant of a reference system, broken or harmless, or several harmless ones at once, and takes it back."""
+"""Applies and reverts variants of an example system: one sabotage, or several harmless ones at once."""
 
 from __future__ import annotations
 
@@ -33,10 +33,11 @@ class Sabotage:
     named_cause: str = ""
     origin: str = ""
     steps: tuple[Object, ...] = ()
-    restart: tuple[str, ...] = ()  # who reads it at start; of a switch everybody, unless somebody is named
-    strains: str = ""  # what it takes to its limits: two that strain the same are too much together
+    # Workloads that read the change at startup; for a switch, by default all that read switches.
+    restart: tuple[str, ...] = ()
+    strains: str = ""  # the resource it stresses; two variants that stress the same one are not combined
     profile: str = ""  # a file of this project by which it is proved; empty: the profile of the system
-    spoils_data: bool = False  # whether what it does stays in stored data: the system is then delivered anew
+    spoils_data: bool = False  # whether what it does stays in stored data: the system is then delivered again
     overlays: tuple[str, ...] = ()  # folders beside the catalogue by which the system is delivered in another way
 
     def agrees_with(self, other: Sabotage) -> bool:
@@ -140,14 +141,14 @@ class Saboteur:
             self.steps.say(f"{workload} does not become ready under this change; going on")
 
     def _let_old_instances_end(self) -> None:
-        """No fault is begun while an instance is on its way out."""
+        """Waits for terminating pods, since the guards refuse faults while there are any."""
         pods = json.loads(self._kubectl("get", "pods", "-o", "json"))["items"]
         leaving = [pod["metadata"]["name"] for pod in pods if "deletionTimestamp" in pod["metadata"]]
         if leaving:
             try:
                 self._kubectl("wait", "--for=delete", "pods", *leaving, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
             except CommandFailed:
-                self.steps.say(f"still on their way out: {', '.join(leaving)}; going on")
+                self.steps.say(f"still terminating: {', '.join(leaving)}; going on")
 
     def _step(self, step: Object) -> None:
         match step:

@@ -1,4 +1,4 @@
-"""Makes the values of a reference system's Secrets: passwords, keys, and certificates of an authority of its own.
+"""Generates an example system's Secrets: passwords, keys, and certificates from a CA of its own.
 
 How a value is made is one word or a word with its argument:
 
@@ -27,12 +27,12 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-# Characters of Django's signing key: the contract asks for at least 50.
+# Django wants a signing key of at least 50 characters.
 SIGNING_KEY_LENGTH = 64
 _BYTES = 32  # of every random secret: 256 bits
 _DAYS = 30  # that certificates last, unless a leaf says otherwise
 _SOON = timedelta(days=15)  # a certificate that ends within this time is replaced: WB-110 demands 14 days
-_EARLIER = timedelta(days=1)  # certificates are valid since then: no clock of a machine is too slow for them
+_EARLIER = timedelta(days=1)  # certificates are valid since then: no clock of a node is too slow for them
 _USES = {"server": ExtendedKeyUsageOID.SERVER_AUTH, "client": ExtendedKeyUsageOID.CLIENT_AUTH}
 Values = dict[str, dict[str, str]]  # name of a Secret -> key -> value
 
@@ -56,10 +56,9 @@ def generated(how: Any) -> str:
 
 
 def missing(wanted: Mapping[str, Any], present: Values, namespace: str) -> Values:
-    """What has to be written so that everything wanted is there; what is there stays.
+    """The values to write so that all of `wanted` (secrets.yaml) exists; existing values stay.
 
-    `wanted`: the entries of secrets.yaml. Certificates belong together, because nobody keeps their authority's key: if
-    they are due, all of them are made anew.
+    The CA's key is not kept, so if one certificate is due, all are reissued.
     """
     authority = _Authority(namespace) if certificates_due(wanted, present) else None
     made: Values = {name: {} for name in wanted}
@@ -133,7 +132,7 @@ class _Authority:
         self.certificate = self._signed(namespace, self._key.public_key(), _DAYS, rank, signs)
 
     def leaf(self, how: Mapping[str, Any]) -> dict[str, str]:
-        """Certificate and key for `name`; servers also for their longer names and this machine."""
+        """Certificate and key for `name`; servers also for their longer names and this host."""
         name, key = str(how["name"]), ec.generate_private_key(ec.SECP256R1())
         names: list[x509.GeneralName] = [x509.DNSName(name)]
         if "server" in how["for"]:

@@ -1,1 +1,1 @@
-"""Faults: each is written down in the cluster before it happens, ends by itself, and is reverted when its run dies."""
+"""Fault injection. Each fault is recorded in the cluster first, expires, and is reverted if its run dies."""

@@ -1,4 +1,4 @@
-"""What every fault can do, and the runner that keeps the order: guards, intent, injection, proof, end, proof."""
+"""The Fault protocol, and the runner that enforces the order: guards, intent, inject, verify, revert, verify."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from holdfast.kube.rbac import Permission
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.observer import OWN_IMAGE
 
-_MENDED_AFTER_S = 10.0  # seconds past its own end after which others mend a fault
+_MENDED_AFTER_S = 10.0  # grace period after a fault expires, before the janitor reverts it
 _AT_ONCE_S = 1.0  # seconds in which most faults are injected
 
 
 class Fault(Protocol):
-    """One way to break something. Every call is bounded; `seconds` is when the fault ends by itself (0: at once)."""
+    """One kind of fault. Every call has a timeout."""
 
     @property
     def kind(self) -> str:
@@ -33,68 +33,65 @@ class Fault(Protocol):
 
     @property
     def target(self) -> str:
-        """What is hit, in words that a person finds in the cluster."""
+        """The objects that are hit, as kubectl names them."""
 
     @property
     def namespace(self) -> str:
-        """The namespace that is hit; empty for machines."""
+        """The namespace that is hit; empty for nodes."""
 
     @property
     def seconds(self) -> float:
-        """When it ends by itself."""
+        """Time until it expires; 0 for an instantaneous fault."""
 
     def rights(self) -> Sequence[Permission]:
-        """What the suite must be allowed to do."""
+        """The RBAC permissions it needs."""
 
     def precheck(self, cluster: Cluster) -> str:
-        """What the target is like now, in words. Raises Refusal when it is not as it should be. Changes nothing."""
+        """Describes the target's current state, read-only. Raises Refusal if the target is unfit."""
 
     def remedies(self) -> Sequence[Remedy]:
-        """How others mend it; known after `precheck`."""
+        """How the janitor or `holdfast halt` reverts it; valid after `precheck`."""
 
     def inject(self, cluster: Cluster) -> None:
-        """Breaks it. Raises ApiError or FaultFailed."""
+        """Raises ApiError or FaultFailed."""
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The proof that it happened, in words. Raises FaultFailed when it did not."""
+        """Returns evidence that the fault is in effect. Raises FaultFailed if it is not."""
 
     def revert(self, cluster: Cluster) -> None:
-        """Ends it now; harmless when it is over already."""
+        """Ends the fault now. Idempotent."""
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The proof that it is over, in words; says nothing of the system's recovery."""
+        """Returns evidence that the fault is over. Does not check that the system has recovered."""
 
 
 @runtime_checkable
 class Armed(Protocol):
-    """A fault with a preparation that takes time and harms nobody: it comes before the moment of the fault."""
+    """A fault with slow, harmless preparation, which is done before the fault is timed."""
 
     def arm(self, cluster: Cluster, image: str) -> None:
-        """`image`: that of the suite's own pods. Raises Skipped when a right is missing, or as `inject`."""
+        """`image` is the observer image. Raises Skipped if a permission is missing, else as `inject`."""
 
 
 class LeavesNothing:
-    """The part of a fault that has nothing to mend: the system replaces what was lost, or nothing was."""
+    """Mixin for faults with nothing to revert, such as a deleted pod that its controller replaces."""
 
     __slots__ = ()
     why = "nothing was lost"
 
     def remedies(self) -> Sequence[Remedy]:
-        """None is needed."""
         return [ByItself(self.why)]
 
     def revert(self, cluster: Cluster) -> None:
-        """Nothing to do."""
         del cluster
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Nothing to see: recovery is the system's promise, not the fault's."""
         del cluster, within
         return self.why
 
 
 class Marker(Protocol):
-    """Whoever keeps a clock on which the moments of a fault are to be marked: a run of the observer."""
+    """Records fault timestamps on its own clock, as a ProbeRun does."""
 
     def mark(self, name: str) -> float:
         """Marks the present moment."""
@@ -115,12 +112,12 @@ class Injection:
     before: str
     after: str
     ended: str  # name of the mark that `FaultRunner.end` sets
-    # On the suite's clock; until then nobody but the run may end it.
+    # Expiry on the suite's clock; until then only the run itself may revert the fault.
     until: float = field(default=0.0, compare=False, kw_only=True)
 
 
 class FaultRunner:
-    """Injects the faults of one run, one after the other, and ends what it has injected."""
+    """Injects and reverts the faults of one run."""
 
     def __init__(
         self,
@@ -136,7 +133,7 @@ class FaultRunner:
         self.open: list[Injection] = []
 
     def check(self, namespace: str) -> None:
-        """Raises Refusal unless a first fault in this namespace could be allowed now, whomever it hits."""
+        """Raises Refusal unless the guards would allow a first fault in this namespace, whatever its target."""
         self._guards.check(namespace, [])
 
     def inject(
@@ -147,7 +144,7 @@ class FaultRunner:
         within: float = 60.0,
         alongside: bool = False,
     ) -> Injection:
-        """Checks, writes down, breaks, and proves that it is broken, `within` seconds at most.
+        """Checks the guards, records the intent, injects, and verifies the fault within `within` seconds.
 
         `alongside` allows a fault while another of this run is open. Raises Refusal or Skipped before any harm;
         ApiError or FaultFailed afterwards, with the fault already reverted.
@@ -157,8 +154,8 @@ class FaultRunner:
         try:
             original = fault.precheck(self._cluster)
         except NotFound as error:
-            sentence = f"There is no such thing to break: {fault.target}."
-            raise Refusal(sentence, "Ask anew who is there.", ExitCode.UNSAFE_TARGET) from error
+            sentence = f"The fault's target does not exist: {fault.target}."
+            raise Refusal(sentence, "List the pods again.", ExitCode.UNSAFE_TARGET) from error
         if isinstance(fault, Armed):
             fault.arm(self._cluster, self._image)
         number = next(self._numbers)
@@ -176,12 +173,12 @@ class FaultRunner:
         intents.write(self._cluster, intent)
         try:
             for marker in marking:
-                marker.mark(marks[0])  # without this moment there is no verdict: better no fault
+                marker.mark(marks[0])  # no verdict is possible without this mark, so a failure aborts the fault
             with self._unless_put_back(fault):
                 fault.inject(self._cluster)
             _mark(marking, marks[1])
             took = SYSTEM_CLOCK.now() - begun
-            # Its time counts from now, and it has no timer of its own: the janitor would end it too early.
+            # A patch has no timer of its own and lasts from now, so the janitor would revert it too early.
             if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
                 intents.postpone(self._cluster, intent, took)
             _refuse_put_back(self._undone(fault))  # then there is no proof to wait for
@@ -195,13 +192,13 @@ class FaultRunner:
         return injection
 
     def demand_effect(self) -> None:
-        """Raises Refusal when somebody else has put back what a fault of this run has changed, before its time."""
+        """Raises Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
         for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
             _refuse_put_back(self._undone(injection.fault))
 
     @contextlib.contextmanager
     def _unless_put_back(self, fault: Fault) -> Iterator[None]:
-        """A fault that is not seen has not failed when somebody else has put it back: that is a Refusal."""
+        """Turns FaultFailed into a Refusal if another actor has reverted the fault."""
         until = SYSTEM_CLOCK.now() + fault.seconds + _MENDED_AFTER_S  # from then on it may have been the janitor
         try:
             yield
@@ -211,14 +208,14 @@ class FaultRunner:
             raise
 
     def _undone(self, fault: Fault) -> list[str]:
-        """What the fault changes and is as before now."""
+        """Names of the patched objects that are back in their original state."""
         try:
             return [one.name for one in fault.remedies() if isinstance(one, ByPatch) and one.is_done(self._cluster)]
-        except ApiError:  # then nobody knows, and whoever looks next is told
+        except ApiError:  # unknown; the next API call reports the error
             return []
 
     def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
-        """Ends a fault now, proves that it is over, and takes its intent away; what was seen, in words."""
+        """Reverts a fault, verifies that, and deletes its intent. Returns the evidence."""
         injection.fault.revert(self._cluster)
         proof = injection.fault.verify_reverted(self._cluster, within)
         _mark(marking, injection.ended)
@@ -245,7 +242,7 @@ class FaultRunner:
 
 
 def reach_of(fault: Fault) -> Reach:
-    """How far a fault goes, read from what its kind names: one or several pods or places, or a machine."""
+    """The blast radius of a fault, from its `place(s)`, `pod(s)` or `machine` attribute."""
     places = getattr(fault, "places", None) or [getattr(fault, "place", None)]
     pods = [(place.namespace, place.pod) for place in places if place is not None]
     names = getattr(fault, "pods", None) or [getattr(fault, "pod", None)]
@@ -264,6 +261,6 @@ def _refuse_put_back(names: Sequence[str]) -> None:
     if names:
         raise Refusal(
             f"Not judged: somebody else has put {names[0]} back, as GitOps does.",
-            "Let nobody change the system during a run: pause its syncing.",
+            "Pause GitOps syncing and other changes to the system during a run.",
             ExitCode.IN_THE_WAY,
         )

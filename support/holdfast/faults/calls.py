@@ -1,4 +1,4 @@
-"""Calls to one service that are delayed, lost or refused on their way, by the proxy that stands in front of it."""
+"""Delays, drops or rejects calls to a service through the fault proxy in front of it."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ done
 
 @dataclass(slots=True)
 class CallsDisturbed:
-    """The proxy does with calls to a service what `plan` says in its own words, such as "kind=status,arg=503"."""
+    """Sets a fault `plan` for one route of the proxy, such as "kind=status,arg=503"."""
 
     proxy: Place  # is not hit itself: the calls are
-    control: int  # the port at which it is told what to do
-    route: str  # what it calls the service
-    service: str  # what people call it
+    control: int  # the proxy's control port
+    route: str  # the service's name in the proxy
+    service: str  # the service's name in messages
     plan: str
     seconds: float
     kind: str = field(default="calls-disturbed", init=False)
@@ -48,30 +48,24 @@ class CallsDisturbed:
 
     @property
     def target(self) -> str:
-        """Whose calls."""
         return f"the calls to the {self.service}"
 
     @property
     def namespace(self) -> str:
-        """The namespace of the proxy."""
         return self.proxy.namespace
 
     def rights(self) -> Sequence[Permission]:
-        """Commands in the proxy's pod."""
         return [Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The proxy is ready."""
         self._uid = container_state(cluster, self.proxy, must_be_ready=True).uid
         return "passed on"
 
     def remedies(self) -> Sequence[Remedy]:
-        """Pass them on again."""
         place = self.proxy
         return [InContainer(place.namespace, place.pod, self._uid, place.container, self._command(_NOTHING))]
 
     def inject(self, cluster: Cluster) -> None:
-        """Plans it, with its end."""
         self._planned(cluster, f"id={self.id},{self.plan}", f"{self.seconds:.0f}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
@@ -81,18 +75,17 @@ class CallsDisturbed:
         return f"planned for {self.target}: {plan}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Takes the plan away; a proxy that is gone has taken it along."""
+        """Clears the plan; a deleted proxy pod has lost it anyway."""
         with contextlib.suppress(NotFound):
             self._planned(cluster, _NOTHING)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Nothing is planned any more."""
         with contextlib.suppress(NotFound):
             seen(lambda _: self._planned(cluster), equal_to(_NOTHING), within, f"{self.target} must be passed on again")
         return f"nothing is planned for {self.target}"
 
     def _planned(self, cluster: Cluster, plan: str = "", seconds: str = "") -> str:
-        """What is planned now, after a new plan if there is one."""
+        """Sets `plan` if given, and returns the current one."""
         place, command = self.proxy, self._command(plan, seconds)
         answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
         if answer.code:

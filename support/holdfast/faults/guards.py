@@ -1,4 +1,4 @@
-"""What must be true before anything may be broken; each refusal is one sentence with its remedy."""
+"""Safety checks before any fault. Each refusal is one sentence and a remedy."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from holdfast.observer.install import NAMESPACE
 
 Json = dict[str, Any]
 
-_LONGEST_S = 600.0  # seconds of one fault: twice the longest that a promise asks for, and still a coffee break
-_MOST_OPEN = 4  # faults of one run at the same time: more is no failure that a promise speaks of
-RUSH = "rush"  # the kind of fault that is load
+_LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
+_MOST_OPEN = 4  # concurrent faults of one run; no shipped scenario needs more
+RUSH = "rush"  # the fault kind of generated load
 _WORKLOADS = ("deployments", "statefulsets")
 
 
 @dataclass(frozen=True, slots=True)
 class Reach:
-    """How far a fault goes: whom it hits and for how long. `machines` are hit with everything on them."""
+    """The blast radius and duration of a fault. A node in `machines` is hit with all its pods."""
 
     pods: Sequence[tuple[str, str]] = ()  # namespace and name
     machines: Sequence[str] = ()
@@ -42,44 +42,44 @@ _BOOKKEEPING = (
 
 @dataclass(frozen=True, slots=True)
 class Guards:
-    """The conditions of one platform, from its profile; `check` asks them all and changes nothing."""
+    """The safety settings of a profile; `check` evaluates them read-only."""
 
     cluster: Cluster
     run: str
     context: str = ""  # the only context allowed; empty: any
     fingerprint: str = ""  # uid of the namespace kube-system; empty: any cluster
     opt_in: str = "holdfast.dev/faults=allowed"
-    system: str = ""  # the only namespace that may be hit; empty: any that has agreed
-    parts: Mapping[str, Workload] = field(default_factory=dict)  # whose instances may be hit, by the profile's words
-    destructive: bool = True  # whether a whole part or a machine may be taken away
-    watched: bool = False  # whether the janitor and the life sign of the run must be there
+    system: str = ""  # the only namespace that may be hit; empty: any with the opt-in label
+    parts: Mapping[str, Workload] = field(default_factory=dict)  # the workloads whose pods may be hit
+    destructive: bool = True  # whether a whole workload or a node may be taken down
+    watched: bool = False  # whether the janitor and the run's Lease are required
     _protected: tuple[str, ...] = field(default=("default", NAMESPACE), repr=False)
 
     def check(
         self, namespace: str, rights: Sequence[Permission], *, alongside: bool = False, reach: Reach | None = None
     ) -> None:
-        """Raises Refusal unless a fault in this namespace (empty: of a machine) is allowed now.
+        """Raises Refusal unless a fault in this namespace (empty: of a node) is allowed now.
 
-        `alongside` allows a second fault of the same run, and a system that is no longer whole.
+        `alongside` allows a second fault of the same run, and a degraded system.
         """
         try:
             self._ask(namespace, rights, alongside, reach or Reach())
         except ApiError as error:
             raise Refusal(
-                f"Nobody could make sure that this is safe to break ({error}).",
-                "Let the account read what is asked here, or wait until the cluster answers.",
+                f"The safety checks could not be completed ({error}).",
+                "Grant the account this RBAC permission, or wait until the API server answers.",
                 ExitCode.MISSING_RIGHT if error.status in (401, 403) else ExitCode.UNSAFE_TARGET,
             ) from error
 
     def check_place(self, namespace: str) -> None:
-        """The part of `check` that must hold before even the janitor is brought into a cluster."""
+        """The checks that must pass before even the janitor is installed."""
         try:
             self._right_cluster()
             self._right_namespace(namespace)
             self._rights(_BOOKKEEPING)
         except ApiError as error:
             raise Refusal(
-                f"Nobody could make sure that this is the right place ({error}).", "", ExitCode.UNSAFE_TARGET
+                f"The cluster and namespace could not be verified ({error}).", "", ExitCode.UNSAFE_TARGET
             ) from error
 
     def _ask(self, namespace: str, rights: Sequence[Permission], alongside: bool, reach: Reach) -> None:
@@ -91,7 +91,7 @@ class Guards:
         self._rights([*_BOOKKEEPING, *rights])
         self._nothing_open(alongside, reach)
         self._mended_by_somebody(alongside)
-        home = namespace or self.system  # what is on a machine is looked at where the system lives
+        home = namespace or self.system  # what is on a node is looked at where the system lives
         own = {word: instances(self.cluster, home, part) for word, part in self.parts.items()}
         self._data_stays(home)
         hit = _hit(own, reach) if reach.pods or not reach.target else own
@@ -161,7 +161,7 @@ class Guards:
             )
 
     def _bounded(self, reach: Reach) -> None:
-        """A fault has an end, and not one that nobody lives to see."""
+        """Limits the duration, and rejects duplicate targets."""
         if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= _LONGEST_S):
             raise Refusal(
                 f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
@@ -183,13 +183,13 @@ class Guards:
                 "Wait until it is over, or end it now: uv run holdfast halt",
                 ExitCode.IN_THE_WAY,
             )
-        # A rush is made larger step by step, and is one fault however many steps it takes.
+        # Stepped load counts as one fault, however many steps it has.
         count = len({intent.kind if intent.kind == RUSH else intent.name for intent in found})
         if count >= _MOST_OPEN:
             raise Refusal(f"{count} faults are open already.", "End some of them first.", ExitCode.IN_THE_WAY)
 
     def _mended_by_somebody(self, alongside: bool) -> None:
-        """If this process died now, somebody in the cluster must notice and mend."""
+        """The janitor must be able to revert the fault if this process dies."""
         if not self.watched:
             return
         try:
@@ -197,19 +197,19 @@ class Guards:
             ready = self.cluster.get("deployments", "janitor", NAMESPACE).get("status", {}).get("readyReplicas", 0)
         except NotFound as error:
             raise Refusal(
-                f"Nobody would mend what this run breaks ({error}).",
-                "Start the run again: it brings the janitor and its own life sign.",
+                f"The janitor or this run's Lease is missing ({error}).",
+                "Start the run again: it installs the janitor and creates its Lease.",
                 ExitCode.UNSAFE_TARGET,
             ) from error
         if not ready and not alongside:
             raise Refusal(
-                "The janitor, who mends what a dead run has broken, is not ready.",
+                "The janitor, which reverts the faults of a dead run, is not ready.",
                 f"Look at it first: kubectl -n {NAMESPACE} describe deployment janitor",
                 ExitCode.UNSAFE_TARGET,
             )
 
     def _data_stays(self, namespace: str) -> None:
-        """A claim that is about to be removed waits for the end of its pod only, and takes the data with it."""
+        """A terminating PVC is deleted, with its data, as soon as its pod ends."""
         claims = self.cluster.list("persistentvolumeclaims", namespace)
         going = {body["metadata"]["name"] for body in claims if "deletionTimestamp" in body["metadata"]}
         pods = self.cluster.list("pods", namespace) if going else ()
@@ -228,22 +228,22 @@ class Guards:
                 refuse_paused(body, namespace)
 
     def _come_back(self, pods: Sequence[Json]) -> None:
-        """What is lost on a cordoned machine may stay away: nothing new is placed there, and not all fits elsewhere."""
+        """A pod lost on a cordoned node may stay Pending: it cannot return there, and may fit nowhere else."""
         nodes = self.cluster.list("nodes") if pods else ()
         cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}
         for pod in pods:
             machine = pod.get("spec", {}).get("nodeName")
             if machine in cordoned:
                 raise Refusal(
-                    f"The machine {machine} is cordoned, so {pod['metadata']['name']} might not come back.",
+                    f"The node {machine} is cordoned, so {pod['metadata']['name']} might not come back.",
                     f"End its maintenance first: kubectl uncordon {machine}",
                     ExitCode.UNSAFE_TARGET,
                 )
 
     def _whole(self, namespace: str, own: Mapping[str, Sequence[Json]]) -> None:
-        """Nothing of the system may be away already: a second blow would be judged as the first one's effect.
+        """The system must be healthy, or earlier damage would be attributed to this fault.
 
-        Who else lives in its namespace, and how he is, is nobody's concern here.
+        Other workloads in the namespace are ignored.
         """
         if self.parts and not any(own.values()):
             raise Refusal(f"There is nothing in {namespace}.", "Deliver the system first.", ExitCode.UNSAFE_TARGET)
@@ -263,7 +263,7 @@ class Guards:
                     self._complete(kind, workload, namespace)
 
     def _complete(self, kind: str, workload: Json, namespace: str) -> None:
-        """A pod that is not even there yet is missing as well, and one under replacement is about to be."""
+        """Refuses a workload with missing replicas or an unobserved spec change."""
         wanted, status = workload.get("spec", {}).get("replicas", 1), workload.get("status", {})
         behind = status.get("observedGeneration", 0) < workload["metadata"].get("generation", 0)
         if status.get("readyReplicas", 0) < wanted or behind:
@@ -276,16 +276,16 @@ class Guards:
             )
 
     def _blast_radius(self, reach: Reach, own: Mapping[str, Sequence[Json]]) -> None:
-        """Only instances of the system's parts are hit, and all of a part at once only where that is allowed."""
+        """Only pods of the profile's workloads may be hit, and all pods of one only if `destructive`."""
         if reach.machines and not self.destructive:
             raise Refusal(
-                f"The profile does not allow to take machines away ({', '.join(reach.machines)}).",
+                f"The profile does not allow node faults ({', '.join(reach.machines)}).",
                 "Leave out lacks.destructive in the profile where the cluster is for tests.",
                 ExitCode.UNSAFE_TARGET,
             )
         if reach.target and not (reach.machines or reach.pods or self.destructive):
             raise Refusal(
-                f"Whom it hits is not said: {reach.target}; and the profile does not allow to hit everything.",
+                f"The fault names no pods: {reach.target}; and the profile forbids destructive faults.",
                 "Leave out lacks.destructive in the profile where the system is for tests.",
                 ExitCode.UNSAFE_TARGET,
             )
@@ -302,7 +302,7 @@ class Guards:
                 )
 
     def _lives(self, pod: Json) -> bool:
-        """What is restarted again and again is ready for moments only."""
+        """A crash-looping pod is Ready for moments only, and does not count."""
         return is_ready(pod) and all(one.until <= self.cluster.now() for one in restarted_again(pod["status"]))
 
     def _refuse_stranger(self, namespace: str, name: str) -> None:
@@ -310,7 +310,7 @@ class Guards:
             self.cluster.get("pods", name, namespace)
         except NotFound as error:
             raise Refusal(
-                f"There is no pod {name} in {namespace}.", "Ask anew who is there.", ExitCode.UNSAFE_TARGET
+                f"There is no pod {name} in {namespace}.", "List the pods again.", ExitCode.UNSAFE_TARGET
             ) from error
         raise Refusal(
             f"The pod {name} in {namespace} belongs to no part of the system.",
@@ -320,7 +320,7 @@ class Guards:
 
 
 def _hit(own: Mapping[str, Sequence[Json]], reach: Reach) -> dict[str, list[Json]]:
-    """The parts of which a fault names instances, with those."""
+    """The targeted pods, by workload."""
     found = {word: [pod for pod in pods if _is_hit(pod, reach)] for word, pods in own.items()}
     return {word: pods for word, pods in found.items() if pods}
 
@@ -330,7 +330,7 @@ def _is_hit(pod: Json, reach: Reach) -> bool:
 
 
 def refuse_paused(deployment: Json, namespace: str) -> None:
-    """Raises Refusal when the rollout of a Deployment stands still: nothing that is released would come."""
+    """Raises Refusal for a paused Deployment, which would never roll out a change."""
     name = deployment["metadata"]["name"]
     if deployment["spec"].get("paused"):
         raise Refusal(
@@ -341,21 +341,21 @@ def refuse_paused(deployment: Json, namespace: str) -> None:
 
 
 def refuse_control_plane(cluster: Cluster, machine: str) -> None:
-    """Raises Refusal unless a machine exists, is Ready, carries no control plane, and is not the last one."""
+    """Raises Refusal unless a node exists, is Ready, carries no control plane, and is not the last one."""
     nodes = {node["metadata"]["name"]: node for node in cluster.list("nodes")}
     remedy = f"There are {', '.join(sorted(nodes))}."
     if machine not in nodes:
-        raise Refusal(f"There is no machine {machine}.", remedy, ExitCode.UNSAFE_TARGET)
+        raise Refusal(f"There is no node {machine}.", remedy, ExitCode.UNSAFE_TARGET)
     if "node-role.kubernetes.io/control-plane" in nodes[machine]["metadata"].get("labels", {}):
         raise Refusal(
-            f"The machine {machine} carries the control plane: with it gone, nothing could be observed or mended.",
-            "Move what is to be hit to another machine first.",
+            f"The node {machine} carries the control plane: with it gone, nothing could be observed or reverted.",
+            "Move what is to be hit to another node first.",
             ExitCode.UNSAFE_TARGET,
         )
     away = [name for name, node in nodes.items() if not takes_pods(node)]
     if away:
         raise Refusal(
-            f"The machine {away[0]} is not ready already, or cordoned.",
-            "Wait until all machines are ready and take new instances: kubectl get nodes",
+            f"The node {away[0]} is not ready already, or cordoned.",
+            "Wait until all nodes are Ready and schedulable: kubectl get nodes",
             ExitCode.UNSAFE_TARGET,
         )

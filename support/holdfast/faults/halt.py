@@ -1,4 +1,4 @@
-"""Ends every fault that is written down in the cluster, of whatever run, now."""
+"""`holdfast halt`: reverts every recorded fault, of any run."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 
 _COMMAND_S = 10.0  # seconds for one command in a container
-_ENDS = ("power_on", "reconnect", "unfreeze")  # calls of a platform that an intent may name
+_ENDS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an intent may name
 
 
 def halt(cluster: Cluster, platform: ClusterProvider) -> list[str]:
-    """Mends and strikes out every open fault; one sentence per fault, what could not be mended stays written down."""
+    """Reverts open faults and deletes their intents; returns a line for each. A failed revert keeps its intent."""
     return [_mend(cluster, platform.node_faults, intent) for intent in intents.read_all(cluster)]
 
 
@@ -28,7 +28,7 @@ def _mend(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> s
     if left:
         return f"{what}: {'; '.join(left)}"
     intents.remove(cluster, intent.name)
-    return f"{what}: {'; '.join(sentence for _, sentence in done) or 'nothing to mend'}"
+    return f"{what}: {'; '.join(sentence for _, sentence in done) or 'nothing to revert'}"
 
 
 def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> tuple[bool, str]:
@@ -52,7 +52,7 @@ def _command(cluster: Cluster, remedy: InContainer) -> tuple[bool, str]:
     if remedy.uid and found != remedy.uid:
         return True, f"pod {remedy.pod} was replaced meanwhile"
     if not found:
-        return False, f"pod {remedy.pod} is away, and what is to be mended is not gone with it"
+        return False, f"pod {remedy.pod} is missing, and the fault outlives it"
     answer = cluster.exec(remedy.namespace, remedy.pod, remedy.command, container=remedy.container, within=_COMMAND_S)
     if answer.code:
         return False, f"the command in {remedy.pod} ended with {answer.code}: {answer.stderr.strip()}"

@@ -1,7 +1,7 @@
-"""Faults of late: when the suite broke something, so that what ended then is not blamed on the system later.
+"""Recent faults, so that the restarts they caused are not blamed on the system later.
 
-Intents go away with their faults; these notes stay for a day, in the suite's own namespace. Each names its run until
-that run has ended well, so that a later run knows whose belongings nobody else will remove.
+Unlike intents, these entries stay for a day, in a ConfigMap in the suite's namespace. Each names its run until that run
+has cleaned up, so that a later run can remove what a dead one left.
 """
 
 from __future__ import annotations
@@ -17,29 +17,29 @@ from holdfast.observer.install import NAMESPACE
 
 _NAME = "faults-of-late"
 _KEPT_S = 86_400.0  # seconds that a note is kept: a day of runs
-_BEFORE_S = 30.0  # seconds by which clocks of machines may differ
-_AFTER_S = 180.0  # seconds after a fault's end in which its consequences may end something: full strength and some more
+_BEFORE_S = 30.0  # tolerated clock skew between nodes
+_AFTER_S = 180.0  # how long after a fault a restart may still be its effect: full recovery and a margin
 
 
 @dataclass(frozen=True, slots=True)
 class Span:
-    """A time in which the suite was breaking something."""
+    """The time span of one fault."""
 
     begin: float  # seconds since the epoch
     end: float
 
     def covers(self, moment: datetime) -> bool:
-        """Whether something that ended then may have been the fault's doing."""
+        """Whether the fault may have caused a termination at that moment."""
         return self.begin - _BEFORE_S <= moment.timestamp() <= self.end + _AFTER_S
 
 
 def remember(
     cluster: Cluster, target: str, seconds: float | None, run: str = "", clock: Callable[[], float] | None = None
 ) -> None:
-    """Notes that a run is about to break something for so long; forgets what is older than a day.
+    """Records an imminent fault, and drops entries older than a day.
 
-    By the cluster's clock, as everything that ends there; another `clock` tells of what is over already. Without
-    `seconds` nothing is broken yet: the note only says whose belongings are to be removed if the run dies.
+    Uses the cluster's clock unless `clock` is given, to record a past fault. With `seconds` None the entry only names
+    the run, for cleanup if it dies.
     """
     now = clock() if clock else cluster.now().timestamp()
     old = _read(cluster)
@@ -54,7 +54,7 @@ def remember(
 
 
 def spans(cluster: Cluster) -> Sequence[Span]:
-    """When the suite was breaking something in the last day."""
+    """The faults of the last day."""
     lengths = {float(key): json.loads(text)["seconds"] for key, text in (_read(cluster) or {}).items()}
     return [Span(begin, begin + float(seconds)) for begin, seconds in lengths.items() if seconds is not None]
 
@@ -68,7 +68,7 @@ def ended_well(cluster: Cluster, run: str) -> None:
 
 
 def unfinished_runs(cluster: Cluster) -> set[str]:
-    """Runs of the last day that were to break something and have not ended well: dead ones, and one that lives."""
+    """Runs of the last day that have not cleaned up, whether dead or still running."""
     return {str(json.loads(text).get("run", "")) for text in (_read(cluster) or {}).values()} - {""}
 
 

@@ -1,6 +1,6 @@
-"""Intents: what is about to be broken and how to mend it, written into the cluster before anything is touched.
+"""Intents: ConfigMaps that record a fault and how to revert it, written before it is injected.
 
-A person reads them with: kubectl -n holdfast get configmaps -l holdfast.dev/intent=true -o yaml
+List them with: kubectl -n holdfast get configmaps -l holdfast.dev/intent=true -o yaml
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ LABELS = f"{INTENT}=true"
 
 @dataclass(frozen=True, slots=True)
 class InContainer:
-    """Mended by a command in a container, as long as the pod is still the same.
+    """Reverted by a command in a container, unless the pod has been replaced.
 
-    Without a uid whichever pod has the name then is meant: what is to be mended outlives the pod, as a volume does.
+    With an empty uid any pod of that name will do: the fault outlives the pod, as a full volume does.
     """
 
     namespace: str
@@ -35,7 +35,6 @@ class InContainer:
     command: Sequence[str]
 
     def data(self) -> Json:
-        """As the janitor reads it."""
         return {
             "by": "command",
             "namespace": self.namespace,
@@ -48,30 +47,28 @@ class InContainer:
 
 @dataclass(frozen=True, slots=True)
 class ByPlatform:
-    """Mended by the platform that carries the machines; it has armed the end itself before the fault."""
+    """Reverted by the cluster provider, which has set a timer for that before the fault."""
 
     end: str  # a method of the platform's node faults: power_on, reconnect, unfreeze
     machine: str
 
     def data(self) -> Json:
-        """As the janitor reads it: nothing that it could do."""
         return {"by": "platform", "end": self.end, "machine": self.machine}
 
 
 @dataclass(frozen=True, slots=True)
 class ByItself:
-    """Nothing to mend: the system replaces what was lost."""
+    """Nothing to revert: the system replaces what was lost."""
 
     why: str
 
     def data(self) -> Json:
-        """As the janitor reads it."""
         return {"by": "itself", "why": self.why}
 
 
 @dataclass(frozen=True, slots=True)
 class ByPatch:
-    """Mended by putting a part of an object back as it was, as long as it is still the same object."""
+    """Reverted by a JSON patch, unless the object has been replaced."""
 
     namespace: str
     kind: str  # as the cluster client calls it, such as deployments
@@ -80,13 +77,12 @@ class ByPatch:
     patch: Sequence[Json]  # a JSON patch
 
     def is_done(self, cluster: Cluster) -> bool:
-        """Whether the same object is as it was already. Raises ApiError."""
+        """Whether the object is in its original state already. Raises ApiError."""
         body = cluster.get(self.kind, self.name, self.namespace)
         as_before = all(_at(body, one["path"]) == one["value"] for one in self.patch)
         return as_before and bool(body["metadata"]["uid"] == self.uid)
 
     def data(self) -> Json:
-        """As the janitor reads it."""
         return {
             "by": "patch",
             "namespace": self.namespace,
@@ -99,7 +95,7 @@ class ByPatch:
 
 
 def _at(body: Json, path: str) -> Any:
-    """What stands at a path of a JSON patch, None when nothing does."""
+    """The value at a JSON pointer, or None."""
     found: Any = body
     for key in path.strip("/").split("/"):
         found = (found or {}).get(key)
@@ -111,14 +107,14 @@ Remedy = InContainer | ByPlatform | ByPatch | ByItself
 
 @dataclass(frozen=True, slots=True)
 class Intent:
-    """One fault as it stands in the cluster."""
+    """The record of one open fault."""
 
     name: str
     run: str
     kind: str
     target: str
     original: str  # what it was like before, in words
-    seconds: float  # after its creation, by the API server's clock, it is to be mended by whoever sees it
+    seconds: float  # the janitor reverts it this long after creation, by the API server's clock
     remedies: Sequence[Remedy]
 
     def body(self) -> Json:
@@ -138,22 +134,22 @@ class Intent:
 
 
 def write(cluster: Cluster, intent: Intent) -> None:
-    """Writes the intent down; nothing may be injected when this raises."""
+    """Creates the ConfigMap; the fault must not be injected if this raises."""
     cluster.create("configmaps", intent.body(), NAMESPACE)
 
 
 def postpone(cluster: Cluster, intent: Intent, seconds: float) -> None:
-    """It is to be mended so many seconds later than was written down."""
+    """Extends the intent's expiry by `seconds`."""
     cluster.patch("configmaps", intent.name, {"data": {"seconds": f"{intent.seconds + seconds:.0f}"}}, NAMESPACE)
 
 
 def remove(cluster: Cluster, name: str) -> None:
-    """The fault is over and was seen to be."""
+    """Deletes the intent of a fault whose revert was verified."""
     cluster.delete("configmaps", name, NAMESPACE)
 
 
 def read_all(cluster: Cluster) -> list[Intent]:
-    """Every fault that is written down, of any run."""
+    """All open faults, of any run."""
     return [_from(body) for body in cluster.list("configmaps", NAMESPACE, labels=LABELS)]
 
 

@@ -1,4 +1,4 @@
-"""The suite's side of the janitor: brings it into the cluster and lets it mend in one system's namespace."""
+"""Installs the janitor, and grants it the RBAC permissions to revert faults in one namespace."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ WORKLOAD = Workload(
 def ensure(cluster: Cluster, source: Source, system_namespace: str, within: float, *, machines: bool = False) -> None:
     """Installs or updates the janitor, gives it its narrow role in the system's namespace, waits until it is ready.
 
-    `machines`: the platform can make machines fail, so it may also look whether they are back.
+    `machines`: node faults are possible, so it may also read nodes.
     Raises NotInstalled when it does not become ready, ApiError when the cluster refuses.
     """
     try:
@@ -31,7 +31,7 @@ def ensure(cluster: Cluster, source: Source, system_namespace: str, within: floa
     except NotInstalled as error:
         if blind := _why_blind(cluster):
             raise NotInstalled(
-                f"The suite's janitor cannot read from the API server, so it could mend nothing ({blind}). "
+                f"The suite's janitor cannot read from the API server, so it could revert nothing ({blind}). "
                 f"Let the pods of the namespace {NAMESPACE} reach the API server: look at its NetworkPolicies and RBAC."
             ) from error
         raise
@@ -41,7 +41,7 @@ def ensure(cluster: Cluster, source: Source, system_namespace: str, within: floa
 
 
 def _why_blind(cluster: Cluster) -> str:
-    """The janitor's last line, if it tells of a look that has failed."""
+    """The error in the janitor's last log line, if its last poll failed."""
     with contextlib.suppress(ApiError):
         for pod in cluster.list("pods", NAMESPACE, "holdfast.dev/role=janitor"):
             last = cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
@@ -57,7 +57,7 @@ def _there(cluster: Cluster, body: dict[str, Any]) -> bool:
 
 
 def _role(namespace: str) -> list[dict[str, Any]]:
-    """Look at pods, run commands in them, put workloads and policies back; only where the suite was pointed to."""
+    """Role and RoleBinding to read and exec into pods and to patch workloads and NetworkPolicies."""
     metadata = {"name": _NAME, "namespace": namespace, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
     api = "rbac.authorization.k8s.io"
     role = {
@@ -68,10 +68,9 @@ def _role(namespace: str) -> list[dict[str, Any]]:
             {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
             # A command over a websocket is a GET for older API servers and needs "create" in newer ones.
             {"apiGroups": [""], "resources": ["pods/exec"], "verbs": ["get", "create"]},
-            # A release is taken back by putting the description of the pods back as it was, and what was stopped gets
-            # its size back.
+            # To restore pod templates and replica counts.
             {"apiGroups": ["apps"], "resources": ["deployments", "statefulsets"], "verbs": ["get", "patch"]},
-            # Parts that were cut off from each other by a policy are let in again.
+            # To end network partitions.
             {"apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["get", "patch"]},
         ],
     }
@@ -86,7 +85,7 @@ def _role(namespace: str) -> list[dict[str, Any]]:
 
 
 def _looking_at_machines() -> list[dict[str, Any]]:
-    """Read one machine's state: a record of a machine fault is struck out when the machine is back."""
+    """ClusterRole and binding to read nodes: a node fault's intent is deleted when the node is Ready again."""
     metadata = {"name": _NAME, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
     api = "rbac.authorization.k8s.io"
     role = {

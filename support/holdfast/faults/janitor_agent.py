@@ -1,12 +1,12 @@
-"""The janitor: runs inside the cluster and mends what a dead run has left broken. Imports nothing from the suite.
+"""The janitor: runs in the cluster and reverts the faults of dead runs. Imports nothing from holdfast.
 
-It also ends what a dead run still asks of the system: its probes and the load of its rushes.
+It also stops a dead run's probes and load Jobs.
 
-Every few seconds it reads the intents in its namespace. One is mended when its time is over, or when its run no longer
-renews its Lease. A Lease is alive while it changes, seen from here, and an intent's age is told by the API server's own
-clock, so nobody's wrong clock can make the janitor too quick or too slow.
+It polls the intents in its namespace, and reverts one when it has expired or its run has stopped renewing its Lease. A
+Lease is alive while its resourceVersion changes, and an intent's age comes from the API server's clock, so clock skew
+does not matter.
 
-Its readiness probe passes only while its last look has succeeded: no run breaks anything beside a blind janitor.
+Its readiness probe passes only while polling succeeds, and the guards refuse faults while it is not Ready.
 """
 
 from __future__ import annotations
@@ -35,14 +35,13 @@ import websocket
 Json = dict[str, Any]
 
 LOOK_EVERY_S = 2.0
-SILENT_S = 30.0  # seconds without renewal after which a run is dead; a busy machine has kept one silent for 18
-NOTICED_S = 20.0  # seconds after which Kubernetes calls a lost machine not ready: its grace period of 16 s and a margin
-PLATFORM_S = 60.0  # seconds past their time for which the record of a run is kept that cannot be ended, or of a machine
-# at which nobody may look
+SILENT_S = 30.0  # without a Lease renewal until a run is dead; a live one on a busy host has taken 18
+NOTICED_S = 20.0  # seconds after which Kubernetes calls a lost node not ready: its grace period of 16 s and a margin
+PLATFORM_S = 60.0  # how long to keep an unreachable observer's run, or the overdue intent of an unreadable node
 CALL_S = 5.0  # longest wait for the API server
 OBSERVER_PORT = 8088
 READY_PORT = 8089  # of the readiness probe in the manifest
-FRESH_S = 60.0  # seconds for which a good look counts; one that mends may wait for several commands
+FRESH_S = 60.0  # how long a successful poll counts; one that reverts may wait for several commands
 COMMAND_S = 10.0  # longest wait for a command
 CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 TROUBLE = (OSError, HTTPException, ValueError, KeyError)  # HTTPError and URLError are OSErrors
@@ -61,18 +60,18 @@ class Api(Protocol):
         """Removes an object; one that is gone is no error."""
 
     def patch(self, path: str, patch: Sequence[Json]) -> str:
-        """Puts a part of an object back by a JSON patch; empty when it was done, else what went wrong."""
+        """Applies a JSON patch; returns the error, or ""."""
 
     def post(self, path: str, body: Json) -> str:
-        """Sends something through the API server; empty when it was taken, else what went wrong."""
+        """POSTs JSON; returns the error, or ""."""
 
     def command(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
-        """Runs a command; empty when it ended well, else what went wrong."""
+        """Execs a command; returns the error, or ""."""
 
 
 @dataclass
 class Janitor:
-    """One look after another; knows since when each Lease has not changed."""
+    """Polls intents and Leases, and remembers when each Lease last changed."""
 
     api: Api
     namespace: str
@@ -82,7 +81,7 @@ class Janitor:
     _stilled: set[tuple[str, str]] = field(default_factory=set)  # dead runs, and the observers that know it
 
     def look(self) -> None:
-        """Reads everything and mends what is due. Raises OSError when the API server does not answer."""
+        """One poll: reverts what is due. Raises OSError if the API server does not answer."""
         intents, server_time = self.api.list(self._path("configmaps"), "holdfast.dev/intent=true")
         silent = self._silent_for()
         for intent in intents:
@@ -94,28 +93,25 @@ class Janitor:
                 try:
                     self._mend(intent, why, left, quiet >= SILENT_S + NOTICED_S or left <= -NOTICED_S)
                 except TROUBLE as error:  # the other intents must not wait for this one
-                    self.say(f"{intent['metadata']['name']}: not mended, will be tried again: {error!r}")
+                    self.say(f"{intent['metadata']['name']}: not reverted, will be tried again: {error!r}")
         runs = {intent["metadata"].get("labels", {}).get("holdfast.dev/run", "") for intent in intents}
-        # After the mending, which must not wait for an observer that does not answer.
+        # After the reverting, which must not wait for an observer that does not answer.
         untold = self._still(
             {run for run in [*runs, *(name.removeprefix("run-") for name in silent)] if self._dead(run, silent)}
         )
         for name, seconds in silent.items():
-            # Without its Lease nobody would know of the run any more: an observer that did not answer is told again.
+            # The Lease is the last trace of the run: keep it while an observer still has to be told.
             waits = name.removeprefix("run-") in untold and seconds < SILENT_S + PLATFORM_S
             if seconds >= SILENT_S and name.removeprefix("run-") not in runs and not waits:
                 self.api.delete(f"{self._leases()}/{name}")
-                self.say(f"{name}: silent for {seconds:.0f} s and nothing left to mend, removed")
+                self.say(f"{name}: silent for {seconds:.0f} s and nothing left to revert, removed")
 
     @staticmethod
     def _dead(run: str, silent: Mapping[str, float]) -> bool:
         return silent.get(f"run-{run}", float("inf")) >= SILENT_S
 
     def _still(self, dead: set[str]) -> set[str]:
-        """Nobody will read what the probes of a dead run find: they end, and the load of its rushes with them.
-
-        Returns the runs of which an observer could not be told.
-        """
+        """Stops the probes and load Jobs of dead runs. Returns the runs for which an observer did not answer."""
         untold: set[str] = set()
         self._stilled = {(run, pod) for run, pod in self._stilled if run in dead}
         if not dead:
@@ -156,30 +152,30 @@ class Janitor:
             if remedy["by"] == "command":
                 problems.append(self._command(remedy))
             elif remedy["by"] == "platform" and not self._is_over(remedy["machine"], left, noticed):
-                return  # the platform has armed the end itself; the record stays until the machine is back
+                return  # the platform has armed the end itself; the record stays until the node is back
             elif remedy["by"] == "patch":
                 problems.append(self._put_back(remedy))
         what = f"{name}: {data.get('kind')} at {data.get('target')}, {why}"
         failed = [problem for problem in problems if problem]
         if failed:
-            self.say(f"{what}: not mended, will be tried again: {'; '.join(failed)}")
+            self.say(f"{what}: not reverted, will be tried again: {'; '.join(failed)}")
             return
         self.api.delete(f"{self._path('configmaps')}/{name}")
-        self.say(f"{what}: {'mended' if problems else 'nothing to mend, struck out'}")
+        self.say(f"{what}: {'reverted' if problems else 'nothing to revert, intent deleted'}")
 
     def _command(self, remedy: Mapping[str, Any]) -> str:
         pod = self.api.get(f"/api/v1/namespaces/{remedy['namespace']}/pods/{remedy['pod']}")
         if remedy["uid"] and (pod is None or pod["metadata"]["uid"] != remedy["uid"]):
             return ""  # replaced meanwhile: what was broken in it is gone with it
         if pod is None:
-            return f"{remedy['pod']} is away"  # what is to be mended is not: its successor will be asked
+            return f"{remedy['pod']} is away"  # what is to be reverted is not: its successor will be asked
         return self.api.command(remedy["namespace"], remedy["pod"], remedy["container"], remedy["command"])
 
     def _is_over(self, machine: str, left: float, noticed: bool) -> bool:
-        """Whether a machine is ready, so late that Kubernetes has noticed if it was not.
+        """Whether the node is Ready, and enough time has passed for Kubernetes to have noticed an outage.
 
-        One that stays away keeps its record, however late: `holdfast halt` and the next run learn of it from there.
-        Only where nobody may look, time alone decides.
+        A node that stays down keeps its intent, for `holdfast halt` and the next run. If nodes cannot be read, only
+        time decides.
         """
         ready = self._is_ready(machine)
         return left <= -PLATFORM_S if ready is None else ready and noticed
@@ -216,12 +212,10 @@ class HttpApi:
             self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
 
     def list(self, path: str, labels: str) -> tuple[list[Json], datetime]:
-        """See Api."""
         with self._send("GET", f"{path}?{urlencode({'labelSelector': labels})}") as answer:
             return json.load(answer).get("items") or [], parsedate_to_datetime(answer.headers["Date"])
 
     def get(self, path: str) -> Json | None:
-        """See Api."""
         try:
             with self._send("GET", path) as answer:
                 found: Json = json.load(answer)
@@ -232,7 +226,6 @@ class HttpApi:
             raise
 
     def delete(self, path: str) -> None:
-        """See Api."""
         try:
             self._send("DELETE", path).close()
         except urllib.error.HTTPError as error:
@@ -240,7 +233,6 @@ class HttpApi:
                 raise
 
     def patch(self, path: str, patch: Sequence[Json]) -> str:
-        """See Api."""
         try:
             self._send("PATCH", path, json.dumps(list(patch)).encode(), "application/json-patch+json").close()
         except urllib.error.HTTPError as error:
@@ -248,7 +240,6 @@ class HttpApi:
         return ""
 
     def post(self, path: str, body: Json) -> str:
-        """See Api."""
         try:
             self._send("POST", path, json.dumps(body).encode()).close()
         except OSError as error:  # HTTPError and URLError among them
@@ -256,7 +247,6 @@ class HttpApi:
         return ""
 
     def command(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
-        """See Api."""
         query = [("command", word) for word in command]
         query += [("container", container), ("stdout", "true"), ("stderr", "true")]
         url = f"ws{self._server.removeprefix('http')}/api/v1/namespaces/{namespace}/pods/{pod}/exec?{urlencode(query)}"
@@ -281,11 +271,11 @@ class HttpApi:
         return urllib.request.urlopen(request, timeout=CALL_S, context=self._tls)  # noqa: S310
 
     def _token(self) -> str:
-        return (self._credentials / "token").read_text().strip()  # read anew: it is renewed every hour
+        return (self._credentials / "token").read_text().strip()  # read again: it is renewed every hour
 
 
 def _outcome(stream: Any, pod: str) -> str:
-    """What the server says last, on channel 3; channels 1 and 2 carry what the command wrote."""
+    """The error in the exec status on channel 3, or "". Channels 1 and 2 are stdout and stderr."""
     end = time.monotonic() + COMMAND_S
     try:
         while time.monotonic() < end:  # the limit of the stream holds for each piece
@@ -313,13 +303,13 @@ def _seconds_left(intent: Json, server_time: datetime) -> float:
 
 
 class Readiness:
-    """Whether the last look was good and is recent, for the kubelet's HTTP probe."""
+    """Serves the kubelet's readiness probe: whether the last poll was successful and recent."""
 
     def __init__(self, now: Callable[[], float] = time.monotonic) -> None:
         self._now, self._until = now, float("-inf")
 
     def look(self, janitor: Janitor) -> None:
-        """One look; why it has failed goes to the log."""
+        """One poll; logs a failure."""
         try:
             janitor.look()
         except TROUBLE as error:
@@ -339,13 +329,13 @@ class Readiness:
 
 
 def api_server(environment: Mapping[str, str]) -> str:
-    """The URL of the API server as the kubelet tells it to a pod."""
+    """The API server's URL, from the variables that the kubelet sets."""
     host = environment["KUBERNETES_SERVICE_HOST"]
     return f"https://{f'[{host}]' if ':' in host else host}:{environment['KUBERNETES_SERVICE_PORT']}"
 
 
 def main() -> None:
-    """Looks for ever; an API server that does not answer is asked again at the next look."""
+    """Polls forever."""
     janitor = Janitor(HttpApi(api_server(os.environ), CREDENTIALS), (CREDENTIALS / "namespace").read_text().strip())
     readiness, address = Readiness(), os.environ["POD_IP"]
     listening = socket.create_server(

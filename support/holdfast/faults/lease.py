@@ -1,4 +1,4 @@
-"""The life sign of a run: a Lease that it renews; when it stops, the janitor mends what the run has broken."""
+"""A run's heartbeat: a Lease that it renews. When renewal stops, the janitor reverts the run's faults."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ LABEL = "holdfast.dev/run-lease"
 _HALTED = "holdfast.dev/halted"  # annotation by which a run is told to stop
 DURATION_S = 30  # seconds without renewal after which a run counts as dead, as the janitor knows it
 RENEW_S = 4.0  # seconds between two renewals: six may fail before the run counts as dead
-_REFUSED = 6  # renewals in a row after which no seventh would come in time
+_REFUSED = 6  # consecutive rejected renewals after which the Lease has expired
 
 
 class RunLease:
-    """The Lease `run-<run>`. One run at a time: `acquire` refuses while another run shows signs of life."""
+    """The Lease `run-<run>`. One run at a time: `acquire` refuses while another run renews its own."""
 
     def __init__(
         self, cluster: Cluster, run: str, sleep: Callable[[float], None] = SYSTEM_CLOCK.sleep, *, every: float = RENEW_S
@@ -51,21 +51,21 @@ class RunLease:
         self._thread.start()
 
     def demand(self) -> None:
-        """Raises Refusal when the cluster takes this run for dead: the janitor then ends its faults, whoever looks on.
+        """Raises Refusal if the Lease is lost or the run was halted: its faults may then be reverted at any time.
 
-        An API server that does not answer is no reason: it may be the run's own fault, and the janitor is away as well.
+        An unreachable API server does not count: the run's own fault may cause that, and the janitor is cut off too.
         """
         if self._lost:
             raise self._lost
 
     def demand_now(self) -> None:
-        """As `demand`, by what the cluster says now, not at the last renewal."""
+        """As `demand`, but reads the Lease first."""
         with contextlib.suppress(ApiError):
             self._read(self._cluster.get("leases", self._name, NAMESPACE))
         self.demand()
 
     def release(self) -> None:
-        """Gives the cluster free; safe to call again."""
+        """Deletes the Lease. Idempotent."""
         self._ended.set()
         if self._thread:
             self._thread.join(timeout=RENEW_S)
@@ -73,7 +73,7 @@ class RunLease:
             self._cluster.delete("leases", self._name, NAMESPACE)
 
     def refuse_beside_another(self) -> set[str]:
-        """Raises Refusal when another run renews its Lease; the names of Leases that nobody renews. Changes nothing.
+        """Raises Refusal if another run renews its Lease; returns the names of stale Leases. Read-only.
 
         A Lease is alive when it changes while we look; comparing its time with ours would trust two clocks.
         """
@@ -87,7 +87,7 @@ class RunLease:
         return set(before)
 
     def leases(self) -> set[str]:
-        """Names of the Leases of all other runs, alive or not yet mended."""
+        """Names of the Leases of all other runs, alive or not yet reverted."""
         return set(self._others())
 
     def _others(self) -> dict[str, str]:
@@ -104,7 +104,7 @@ class RunLease:
         return next((name for _, name in ages if name not in silent), self._name)
 
     def _keep(self) -> None:
-        refused = 0  # in a row: an API server that has just started refuses everybody for a moment
+        refused = 0  # consecutive; an API server that has just started rejects all requests for a moment
         while not self._ended.wait(self._every):
             try:
                 self._renew()
@@ -135,7 +135,7 @@ class RunLease:
 
 
 def stop_runs(cluster: Cluster) -> list[str]:
-    """Tells every run that may break something to stop; a sentence for each. One that lives reads it within seconds."""
+    """Annotates every run's Lease so that the run stops within seconds; returns a line for each."""
     told = []
     for name in sorted(RunLease(cluster, "").leases()):
         try:
@@ -150,7 +150,7 @@ def stop_runs(cluster: Cluster) -> list[str]:
 
 def _lost(error: ApiError) -> Refusal:
     return Refusal(
-        f"Not judged: the cluster takes this run for dead and ends its faults, for it refused its life sign ({error}).",
+        f"Not judged: the cluster takes this run for dead and ends its faults, for it refused to renew its Lease ({error}).",
         "Start it again, with credentials that last until its end.",
         ExitCode.MISSING_RIGHT,
     )

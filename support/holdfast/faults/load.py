@@ -1,4 +1,4 @@
-"""A rush of requests, which ends by itself."""
+"""Generated load as a fault, so that it is guarded and recorded like one."""
 
 from __future__ import annotations
 
@@ -27,29 +27,24 @@ class Rush:
 
     @property
     def target(self) -> str:
-        """Which system, and how much."""
         return f"{self.namespace} ({self.load.plan.requests} requests in {self.load.plan.seconds} s)"
 
     @property
     def seconds(self) -> float:
-        """When it is over."""
         return float(self.load.plan.seconds)
 
     def rights(self) -> Sequence[Permission]:
-        """Jobs in the suite's own namespace."""
         return [Permission("create", "jobs", NAMESPACE), Permission("create", "secrets", NAMESPACE)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Nothing to look at: the guards have seen the system whole."""
+        """The guards have already checked the system's health."""
         del cluster
         return "no rush"
 
     def remedies(self) -> Sequence[Remedy]:
-        """Its own deadline."""
         return [ByItself(f"the Job {self.load.name} ends by its own deadline and removes itself")]
 
     def inject(self, cluster: Cluster) -> None:
-        """Starts it."""
         del cluster
         self.load.start()
 
@@ -64,12 +59,10 @@ class Rush:
         return f"{self.load.name} makes requests"
 
     def revert(self, cluster: Cluster) -> None:
-        """Ends it and takes it away."""
         del cluster
         self.load.remove()
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Nothing of it runs any more."""
 
         def look(_: Deadline) -> int:
             return len(cluster.list("pods", NAMESPACE, f"job-name={self.load.name}"))

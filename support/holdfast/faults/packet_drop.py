@@ -1,4 +1,4 @@
-"""Some ways into or out of one pod are cut, by a container in it that may change its packet filter."""
+"""Drops packets to or from one pod, with iptables in a container that has NET_ADMIN."""
 
 from __future__ import annotations
 
@@ -19,34 +19,30 @@ from holdfast.kube.errors import NotFound
 
 @dataclass(slots=True)
 class PacketsDropped(InOneContainer):
-    """Drops packets for `seconds`; the end is armed inside the pod before. The machine's own checks still arrive."""
+    """Drops packets for `seconds`, with a timer set inside the pod first. The kubelet's probes still arrive."""
 
     place: Place
     inward: Sequence[tuple[str, int]]  # from this address to this port of the pod
-    outward: Sequence[int]  # to these ports of anybody
+    outward: Sequence[int]  # destination ports, at any address
     seconds: float
     kind: str = field(default="ways-cut", init=False)
-    # Of its own, so that the end of an earlier cut does not end this one.
+    # A chain of its own, so that the timer of an earlier fault does not end this one.
     _chain: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(4)}", init=False)
     _uid: str = field(default="", init=False)
 
     @property
     def target(self) -> str:
-        """Which ways of which pod."""
         return f"the ways {'to and from' if self.outward else 'to'} {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pod is ready."""
         self._uid = container_state(cluster, self.place, must_be_ready=True).uid
         return "open"
 
     def remedies(self) -> Sequence[Remedy]:
-        """Take the rules away."""
         place = self.place
         return [InContainer(place.namespace, place.pod, self._uid, place.container, ["sh", "-c", self._opening])]
 
     def inject(self, cluster: Cluster) -> None:
-        """Cuts."""
         armed = f"setsid sh -c {shlex.quote(f'sleep {self.seconds:g}; {self._opening}')} </dev/null >/dev/null 2>&1 &"
         rules = [f"-N {self._chain}", f"-A {self._chain} -j DROP", *(f"-I {rule}" for rule in self._rules)]
         self._run(cluster, "\n".join(["set -e", "command -v setsid", armed, *(f"iptables -w {one}" for one in rules)]))
@@ -61,12 +57,11 @@ class PacketsDropped(InOneContainer):
         return f"{dropped} packets were dropped on {self.target}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Opens them; a pod that is gone has nothing left to mend."""
+        """Deletes the rules, unless the pod is gone."""
         with contextlib.suppress(NotFound):
             self._run(cluster, self._opening)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """No rule of it is left."""
         reason = f"{self.target} must be open"
         seen(lambda _: self._chain in self._run(cluster, "iptables -w -S"), equal_to(False), within, reason)
         return f"{self.target} are open"
@@ -79,7 +74,7 @@ class PacketsDropped(InOneContainer):
 
     @property
     def _opening(self) -> str:
-        """Harmless when they are open already."""
+        """The script that deletes the rules. Idempotent."""
         rules = [f"-F {self._chain}", *(f"-D {rule}" for rule in self._rules), f"-X {self._chain}"]
         return "; ".join([*(f"iptables -w {one} 2>/dev/null" for one in rules), "true"])
 

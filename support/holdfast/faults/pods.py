@@ -1,4 +1,4 @@
-"""Pods are deleted, with their own or the shortest grace period, or asked for as maintenance does."""
+"""Deletes pods, gracefully or by force, or evicts them as a node drain does."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
 
-# Seconds of notice by force. With none the API server would forget the pod at once, and a successor of the same name
-# could open the same files while the old one still writes them; the processes have no more time for it either way.
+# Grace period of a forced deletion. With 0 the API server forgets the pod at once, and a successor of the same name
+# could open files that the old one still writes. The processes get no more time either way.
 BY_FORCE = 1
 
 
 @dataclass(slots=True)
 class PodDeleted(LeavesNothing):
-    """Deletes a pod: with its own notice, or by force."""
+    """Deletes a pod, with its own grace period or by force."""
 
     namespace: str
     pod: str
@@ -35,15 +35,12 @@ class PodDeleted(LeavesNothing):
 
     @property
     def target(self) -> str:
-        """Which pod, and how."""
         return f"{self.namespace}/{self.pod} ({'by force' if self.by_force else 'graceful'})"
 
     def rights(self) -> Sequence[Permission]:
-        """Deleting pods."""
         return [Permission("delete", "pods", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pod exists and is ready."""
         pod = cluster.get("pods", self.pod, self.namespace)
         if not is_ready(pod):
             raise Refusal(
@@ -53,11 +50,9 @@ class PodDeleted(LeavesNothing):
         return f"uid {self._uid}"
 
     def inject(self, cluster: Cluster) -> None:
-        """Deletes it."""
         cluster.delete("pods", self.pod, self.namespace, grace=BY_FORCE if self.by_force else None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """No pod of this uid exists any more."""
 
         def look(_: Deadline) -> bool:
             return _is_there(cluster, self.namespace, self.pod, self._uid)
@@ -74,9 +69,9 @@ _THROTTLED_S = 15.0  # seconds for which an eviction is repeated; the API server
 
 @dataclass(slots=True)
 class PodsEvicted(LeavesNothing):
-    """Asks for several pods, one straight after the other, before any of them can be replaced.
+    """Evicts several pods back to back, before any can be replaced.
 
-    A budget's refusal is no failure of the fault: `refused` tells it afterwards, by pod. Any other 429 is repeated, and
+    A PodDisruptionBudget's refusal is no failure: `refused` records it, by pod. Any other 429 is repeated, and
     `delayed` has the pods for which that was needed.
     """
 
@@ -91,15 +86,12 @@ class PodsEvicted(LeavesNothing):
 
     @property
     def target(self) -> str:
-        """Which pods."""
         return f"{self.namespace}/{', '.join(self.pods)}"
 
     def rights(self) -> Sequence[Permission]:
-        """Asking for pods as maintenance does."""
         return [Permission("create", "pods", self.namespace, "eviction")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pods exist and are ready."""
         for name in self.pods:
             pod = cluster.get("pods", name, self.namespace)
             if not is_ready(pod):
@@ -110,13 +102,13 @@ class PodsEvicted(LeavesNothing):
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
 
     def inject(self, cluster: Cluster) -> None:
-        """Asks for them in their order. Raises FaultFailed when the API server goes on throttling."""
+        """Evicts them in order. Raises FaultFailed if the API server keeps throttling."""
         for name in self.pods:
             if self._ask(cluster, name):
                 self._repeat(cluster, name)
 
     def _ask(self, cluster: Cluster, name: str) -> str:
-        """The words of a 429 that decides nothing; empty when the pod was granted, or refused by its budget."""
+        """The message of a 429 to retry; empty if the eviction was granted or refused by a PodDisruptionBudget."""
         try:
             cluster.evict(name, self.namespace)
         except ApiError as error:

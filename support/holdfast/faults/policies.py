@@ -1,4 +1,4 @@
-"""Two parts of a system cut off from each other by its own network policies: who was let in is let in no more."""
+"""Partitions two workloads by removing one from the ingress rules of the other's NetworkPolicies."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ class _Policy:
 
 @dataclass(slots=True)
 class PartsCutOff:
-    """Pods with the labels `who` are let in by no policy of the pods with the labels `to_whom`, for `seconds`.
+    """For `seconds`, no NetworkPolicy of the pods labelled `to_whom` admits the pods labelled `who`.
 
-    A policy concerns new connections; those that are there are ended by `severing` as soon as no new one is possible.
+    A policy affects only new connections; `severing` kills the established ones once it is enforced.
     """
 
     places: Sequence[Place]  # the instances that are cut off
@@ -61,7 +61,6 @@ class PartsCutOff:
 
     @property
     def target(self) -> str:
-        """Who is cut off from whom."""
         return f"{_told(self.who)} from {_told(self.to_whom)} in {self.namespace}"
 
     @property
@@ -70,18 +69,17 @@ class PartsCutOff:
         return self.places[0].namespace
 
     def rights(self) -> Sequence[Permission]:
-        """Changing policies, and commands in the pods."""
         return [Permission("patch", _KIND, self.namespace), Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Policies let them in, every way is open, and what the policies say is kept to be put back."""
+        """A NetworkPolicy admits them and all targets are reachable. Saves the original rules."""
         found = [body for body in cluster.list(_KIND, self.namespace) if self._concerned(body)]
         policies = [_read(body, self.who) for body in found]
         self._policies = [one for one in policies if one.before != one.without]
         if not self._policies:
             raise Refusal(
-                f"No network policy names who is let in from {_told(self.who)} to {_told(self.to_whom)}.",
-                "Only parts that are let in by a policy can be cut off by one.",
+                f"No NetworkPolicy has an ingress rule from {_told(self.who)} to {_told(self.to_whom)}.",
+                "This fault needs a NetworkPolicy that admits the traffic by podSelector.",
                 ExitCode.UNSAFE_TARGET,
             )
         closed = self._closed(cluster, try_all=True)
@@ -90,11 +88,10 @@ class PartsCutOff:
         return f"let in by {', '.join(one.name for one in self._policies)}"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The policies as they were."""
         return [ByPatch(self.namespace, _KIND, one.name, one.uid, _replace(one.before)) for one in self._policies]
 
     def inject(self, cluster: Cluster) -> None:
-        """Changes the policies, waits until nobody gets in any more, and ends the connections that are there."""
+        """Patches the policies, waits until they are enforced, and kills established connections."""
         for policy in self._policies:
             cluster.patch(_KIND, policy.name, _replace(policy.without), self.namespace, how="json")
         everywhere = equal_to(len(self.places) * len(self.ways))
@@ -106,19 +103,17 @@ class PartsCutOff:
                 raise FaultFailed(f"{place}: connections could not be ended: {done.stderr.strip()}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """No new connection is possible on any way."""
         everywhere = len(self.places) * len(self.ways)
         seen(lambda _: len(self._closed(cluster)), equal_to(everywhere), within, "Every way must be closed")
         return f"none of {everywhere} ways from {_told(self.who)} to {_told(self.to_whom)} is open"
 
     def revert(self, cluster: Cluster) -> None:
-        """Puts the policies back; harmless when they are as they were."""
+        """Restores the policies. Idempotent."""
         for policy in self._policies:
             if cluster.get(_KIND, policy.name, self.namespace)["spec"].get("ingress", []) != policy.before:
                 cluster.patch(_KIND, policy.name, _replace(policy.before), self.namespace, how="json")
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Every way is open again."""
 
         def look(_: Deadline) -> list[str]:
             return self._closed(cluster, try_all=True)
@@ -131,7 +126,7 @@ class PartsCutOff:
         return "Ingress" in types and selects(body["spec"].get("podSelector") or {}, self.to_whom)
 
     def _closed(self, cluster: Cluster, *, try_all: bool = False) -> list[str]:
-        """The ways that are closed; with `try_all` each counts as open only when it answers in its own protocol."""
+        """The blocked targets; with `try_all`, a target is open only if it answers in its own protocol."""
         trying, found = try_ways if try_all else knock, []
         for place in self.places:
             tried = trying(cluster, place.namespace, place.pod, place.container, self.ways, _KNOCK_S)
@@ -148,10 +143,10 @@ def _read(body: Json, who: Mapping[str, str]) -> _Policy:
 
 
 def without(rule: Json, who: Mapping[str, str]) -> Json:
-    """A rule of ingress that lets in the same pods of its own namespace but those that have all the labels `who`.
+    """The ingress rule, excluding pods of its namespace that have all the labels `who`.
 
-    Whoever lacks one of the labels is still let in: one peer for each label. Peers of other namespaces and of addresses
-    stay as they are, and so does a rule for everybody: cutting off by it would cut off strangers, too.
+    A pod that lacks any of the labels is still admitted: one peer per label. namespaceSelector and ipBlock peers and
+    allow-all rules are unchanged, since changing them would cut off unrelated pods.
     """
     peers: list[Json] = []
     for peer in rule.get("from") or []:
@@ -166,7 +161,7 @@ def without(rule: Json, who: Mapping[str, str]) -> Json:
 
 
 def _may_mean(selector: Json, who: Mapping[str, str]) -> bool:
-    """Whether pods with these labels may be meant: what is said of other labels of theirs is not known."""
+    """Whether the selector may match pods with these labels; their other labels are unknown."""
     labels = {key: value for key, value in (selector.get("matchLabels") or {}).items() if key in who}
     terms = [term for term in selector.get("matchExpressions") or [] if term["key"] in who]
     return selects({"matchLabels": labels, "matchExpressions": terms}, who)

@@ -1,4 +1,4 @@
-"""Processes inside a pod: where they are, and freezing them for a time."""
+"""Runs commands in a container, and freezes its processes with SIGSTOP."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ Json = dict[str, Any]
 _COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
 _NOT_RUN = 500  # the status with which the runtime says that it could not start a command
 _STOPPED = "T"  # the state that /proc shows for a stopped process
-# Ended by itself meanwhile: a child of a process that stands still remains as a zombie, and runs nothing.
+# Exited meanwhile: the child of a stopped process stays a zombie.
 _ENDED = {"gone", "Z"}
 
 
@@ -44,24 +44,22 @@ class Place:
 
 
 class InOneContainer:
-    """The part of a fault that strikes one container by commands in it."""
+    """Mixin for faults that exec into one container."""
 
     __slots__ = ()
     place: Place
 
     @property
     def namespace(self) -> str:
-        """The namespace of its pod."""
         return self.place.namespace
 
     def rights(self) -> Sequence[Permission]:
-        """Commands in the pod."""
         return [Permission("create", "pods", self.namespace, "exec")]
 
 
 @dataclass(frozen=True, slots=True)
 class ContainerState:
-    """Which pod and which start of its container this is."""
+    """Identifies a pod and the current run of its container."""
 
     uid: str
     started: str  # id of the running container, empty while there is none
@@ -70,7 +68,7 @@ class ContainerState:
 
 @dataclass(slots=True)
 class ProcessesFrozen:
-    """Stops processes in one or several pods for `seconds`; each pod's end is armed inside it before the stop."""
+    """Sends SIGSTOP to processes in one or more pods. A timer set in each pod first resumes them after `seconds`."""
 
     places: Sequence[Place]
     which: Sequence[Processes]
@@ -81,32 +79,26 @@ class ProcessesFrozen:
 
     @property
     def target(self) -> str:
-        """Which processes of which pods."""
         return f"{' and '.join(self.which)} in {', '.join(str(place) for place in self.places)}"
 
     @property
     def namespace(self) -> str:
-        """The namespace of the pods."""
         return self.places[0].namespace
 
     def rights(self) -> Sequence[Permission]:
-        """Commands in the pods."""
         return [Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pods are ready."""
         self._uids = {place: container_state(cluster, place, must_be_ready=True).uid for place in self.places}
         return "running"
 
     def remedies(self) -> Sequence[Remedy]:
-        """Let everything go on that stands still."""
         return [
             InContainer(place.namespace, place.pod, self._uids[place], place.container, scripts.resume())
             for place in self.places
         ]
 
     def inject(self, cluster: Cluster) -> None:
-        """Stops them, pod after pod."""
         for place in self.places:
             told = _run(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
             self._pids[place] = [int(word) for word in told.split()]
@@ -118,13 +110,12 @@ class ProcessesFrozen:
         return ", ".join(f"{place}: {len(pids)} processes in state T" for place, pids in self._pids.items())
 
     def revert(self, cluster: Cluster) -> None:
-        """Lets them go on; a pod that is gone has nothing left to mend."""
+        """Sends SIGCONT, in the pods that still exist."""
         for place in self.places:
             with contextlib.suppress(NotFound):
                 _run(cluster, place, scripts.resume())
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """None of them is stopped any more."""
         for place, pids in self._pids.items():
             look = self._states(cluster, place, pids)
             seen(look, not_(equal_to({_STOPPED})), within, f"{place} must go on")
@@ -165,7 +156,7 @@ def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> s
 
 
 def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = False) -> ContainerState:
-    """How a container stands. Raises NotFound; Refusal when it must be ready and is not."""
+    """Raises NotFound, or Refusal if `must_be_ready` and the pod is not Ready."""
     pod = cluster.get("pods", place.pod, place.namespace)
     if must_be_ready and not is_ready(pod):
         raise Refusal(

@@ -1,4 +1,4 @@
-"""Waiting for the proof that a fault happened or ended; not seeing it says nothing about the promise under test."""
+"""Waits for evidence that a fault began or ended. A timeout says nothing about the promise under test."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class FaultFailed(Exception):
 
 
 def seen(observe: Observe[T], matcher: Matcher[T], within: float, reason: str) -> T:
-    """What was seen when it was as it must be. Raises FaultFailed when it was not within `within` seconds."""
+    """Polls until the matcher matches, and returns the value. Raises FaultFailed after `within` seconds."""
     try:
         return eventually(observe, matcher, within, reason, retrying=(ApiError,))
     except Broken as error:

@@ -1,4 +1,4 @@
-"""A release: the description of a Deployment's pods is changed, and put back exactly as it was."""
+"""A rollout as a fault: patches a Deployment's pod template, and restores it exactly."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _TEMPLATE = "/spec/template"
 
 @dataclass(slots=True)
 class Released:
-    """Changes the pods' template by a strategic merge; it is put back when it ends, or after `seconds` by others."""
+    """Applies a strategic merge patch to the pod template; the janitor restores it after `seconds`."""
 
     namespace: str
     deployment: str
@@ -39,15 +39,13 @@ class Released:
 
     @property
     def target(self) -> str:
-        """What is released where."""
         return f"{self.namespace}/{self.deployment} ({self.what})"
 
     def rights(self) -> Sequence[Permission]:
-        """Changing Deployments and their history."""
         return [Permission("patch", _KIND, self.namespace), Permission("delete", _VERSIONS, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Nobody has paused it and no other release is under way; the template is kept to be put back."""
+        """The Deployment is neither paused nor mid-rollout. Saves the template."""
         body = cluster.get(_KIND, self.deployment, self.namespace)
         refuse_paused(body, self.namespace)
         if not rolled_out(body):
@@ -61,11 +59,10 @@ class Released:
         return f"revision {body['metadata'].get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The template as it was."""
         return [ByPatch(self.namespace, _KIND, self.deployment, self._uid, self._back())]
 
     def inject(self, cluster: Cluster) -> None:
-        """Releases. Only the server's answer tells a change that is none from one that is put back at once."""
+        """Only the patch response distinguishes a no-op from a change that is reverted at once."""
         body = {"spec": {"template": self.change}}
         answer = cluster.patch(_KIND, self.deployment, body, self.namespace, how="strategic")
         if answer["spec"]["template"] == self._original:
@@ -81,15 +78,15 @@ class Released:
         return f"{self.what} is being rolled out in {self.deployment}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Puts the template back; harmless when it is as it was."""
+        """Restores the template. Idempotent."""
         if cluster.get(_KIND, self.deployment, self.namespace)["spec"]["template"] != self._original:
             cluster.patch(_KIND, self.deployment, self._back(), self.namespace, how="json")
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The template is as it was and the cluster has begun to roll it out.
+        """The template is restored and its rollout has begun.
 
-        A version that serves nobody then leaves the history, or it would be where `kubectl rollout undo` leads.
-        Any sooner the cluster would make it anew.
+        Then deletes the fault's ReplicaSet if it has no Ready pods, or `kubectl rollout undo` would lead to it. Any
+        sooner, the controller would recreate it.
         """
         seen(self._taken_over(cluster, same=True), equal_to(True), within, f"{self.target} must be taken back")
         for one in self._versions(cluster):
@@ -118,7 +115,7 @@ class Released:
 
 
 def rolled_out(body: Json) -> bool:
-    """Whether a Deployment runs completely as it is described now."""
+    """Whether a Deployment's rollout is complete."""
     wanted, status = int(body["spec"].get("replicas", 1)), body.get("status", {})
     counts = [int(status.get(name, 0)) for name in ("replicas", "updatedReplicas", "availableReplicas")]
     return int(status.get("observedGeneration", 0)) >= int(body["metadata"]["generation"]) and counts == [wanted] * 3

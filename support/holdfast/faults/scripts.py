@@ -1,4 +1,4 @@
-"""Shell fragments that run inside containers: find processes, stop them with their end armed first, let them go on.
+"""Shell scripts that find, stop, resume and kill processes inside a container.
 
 Written for a plain sh with awk, grep, sed and setsid, as nearly every image has them. What runs in a container is read
 from /proc alone: no image needs files or programs for this. Process 1 can be neither stopped nor killed from inside.
@@ -15,14 +15,14 @@ class Processes(StrEnum):
 
     SUPERVISOR = "supervisor"  # Patroni
     SERVER = "server"  # postmaster first, so that it starts no further child, then its children
-    CACHE = "cache"  # the server of a Redis, or of what has come out of it
+    CACHE = "cache"  # redis-server, or a fork such as Valkey
     APPLICATION = "application"  # the main process first, then its children
     MAIN = "main"  # the main process alone
     CONTAINER = "container"  # all, but for a process 1 that only starts others
 
 
 DATABASE_MEMBER = (Processes.SUPERVISOR, Processes.SERVER)
-SERVER_ALONE = (Processes.SERVER,)  # where nobody stands beside it, or only process 1
+SERVER_ALONE = (Processes.SERVER,)  # PostgreSQL without a supervisor, or with one as process 1
 PROCESS_1, NO_PROCESS, SURVIVED, FORBIDDEN = 64, 65, 66, 77  # exit codes of the scripts
 
 _FIND = """
@@ -138,7 +138,7 @@ done
 
 
 def freeze(which: Sequence[Processes], seconds: float, port: int = 0) -> list[str]:
-    """Arms the end in a session of its own, then stops the processes in order; prints their numbers."""
+    """Starts a detached timer for SIGCONT, then stops the processes in order; prints their PIDs."""
     arm = (
         f"command -v setsid >/dev/null\nsetsid sh -c 'sleep {seconds:g}; eval \"$RESUME\"' </dev/null >/dev/null 2>&1 &"
     )
@@ -166,7 +166,7 @@ def kill(which: Sequence[Processes], port: int = 0) -> list[str]:
 
 
 def kill_child(pid: int) -> list[str]:
-    """Ends one child of the main process at once, without notice; refuses any other process."""
+    """Sends SIGKILL to one child of the main process; refuses any other PID."""
     lines = [
         _finding(0),
         f'if ! below "$(main)" | grep -qx {pid}; then echo "{pid} is no child of the main process" >&2; exit 65; fi',
@@ -176,12 +176,12 @@ def kill_child(pid: int) -> list[str]:
 
 
 def states(pids: Sequence[int]) -> list[str]:
-    """Prints number and state of each process, or "gone"."""
+    """Prints the PID and state of each process, or "gone"."""
     return ["sh", "-c", _STATES, "states", *(str(pid) for pid in pids)]
 
 
 def resume() -> list[str]:
-    """Lets every stopped process of the container go on."""
+    """Sends SIGCONT to every stopped process of the container."""
     return ["sh", "-c", RESUME]
 
 

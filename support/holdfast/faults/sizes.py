@@ -1,4 +1,4 @@
-"""A workload is set to another size by hand: past its autoscaler, or to none at all for a while."""
+"""Faults that change a workload's replica count."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast.kube.rbac import Permission
 
 @dataclass(slots=True)
 class SizeSet:
-    """Sets the size of a Deployment that an autoscaler steers."""
+    """Scales a Deployment that an HPA controls."""
 
     namespace: str
     name: str
@@ -29,15 +29,13 @@ class SizeSet:
 
     @property
     def target(self) -> str:
-        """Which workload, and to what size."""
         return f"{self.namespace}/{self.name} ({self.size} instances)"
 
     def rights(self) -> Sequence[Permission]:
-        """Changing a size."""
         return [Permission("patch", "deployments", self.namespace, "scale")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The workload has another size than it is to get."""
+        """The replica count differs from the new one."""
         body = cluster.get("deployments", self.name, self.namespace)
         self._before, self._generation = int(body["spec"]["replicas"]), int(body["metadata"]["generation"])
         if self._before == self.size:
@@ -47,15 +45,14 @@ class SizeSet:
         return f"{self._before} instances"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The autoscaler; where it fails, the clean-up of the run and the next delivery put the size right."""
+        """The HPA corrects it; failing that, the run's cleanup or the next deployment does."""
         return [ByItself(f"the autoscaler corrects the size; it was {self._before}")]
 
     def inject(self, cluster: Cluster) -> None:
-        """Sets it."""
         self._scale(cluster, self.size)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The workload has been given another size: its settings have changed since. It may be corrected already."""
+        """Checks the generation, since the HPA may have corrected the replica count already."""
         del within
         metadata = cluster.get("deployments", self.name, self.namespace)["metadata"]
         if int(metadata["generation"]) == self._generation:
@@ -82,7 +79,7 @@ class SizeSet:
 
 @dataclass(slots=True)
 class InstancesStopped:
-    """Leaves a Deployment or StatefulSet so few instances, or none; it gets its size back when the fault is ended."""
+    """Scales a Deployment or StatefulSet down to `left` replicas until reverted."""
 
     namespace: str
     workload: str  # its kind, such as deployments
@@ -96,15 +93,13 @@ class InstancesStopped:
 
     @property
     def target(self) -> str:
-        """Which workload."""
         return f"{'an' if self.left else 'every'} instance of {self.namespace}/{self.name}"
 
     def rights(self) -> Sequence[Permission]:
-        """Changing such workloads."""
         return [Permission("patch", self.workload, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """There is something to stop; the size is kept to be put back."""
+        """There is something to scale down, and no PVC would be deleted. Saves the replica count."""
         body = cluster.get(self.workload, self.name, self.namespace)
         self._size, self._uid = int(body["spec"].get("replicas", 1)), body["metadata"]["uid"]
         if self._size <= self.left:
@@ -115,16 +110,14 @@ class InstancesStopped:
         return f"{self._size} instances"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The size as it was."""
         patch = [{"op": "replace", "path": "/spec/replicas", "value": self._size}]
         return [ByPatch(self.namespace, self.workload, self.name, self._uid, patch)]
 
     def inject(self, cluster: Cluster) -> None:
-        """Stops them; each ends as it does before a release."""
+        """The pods terminate gracefully."""
         self._scale(cluster, self.left)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """None of the instances exists any more."""
 
         def look(_: Deadline) -> set[str]:
             return {pod["metadata"]["name"] for pod in cluster.list("pods", self.namespace)} & set(self.pods)
@@ -133,12 +126,12 @@ class InstancesStopped:
         return f"{self.name} has {self._few}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Gives the size back unless somebody else has done so."""
+        """Restores the replica count, unless it was changed meanwhile."""
         if self._now(cluster) == self.left:
             self._scale(cluster, self._size)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """It is to have instances again; how soon they serve is the system's promise."""
+        """Checks only `spec.replicas`; readiness is for the scenario to judge."""
         del within
         if (size := self._now(cluster)) == self.left:
             raise FaultFailed(f"{self.name} still is to have {self._few}")
@@ -157,7 +150,7 @@ class InstancesStopped:
 
 @dataclass(slots=True)
 class InstanceAdded:
-    """Gives a StatefulSet one instance more, as its operator would; it gets its size back when this is ended."""
+    """Scales a StatefulSet up by one replica until reverted."""
 
     namespace: str
     name: str
@@ -168,7 +161,6 @@ class InstanceAdded:
 
     @property
     def target(self) -> str:
-        """Which workload."""
         return f"one more instance of {self.namespace}/{self.name}"
 
     @property
@@ -177,22 +169,18 @@ class InstanceAdded:
         return f"{self.name}-{self._size}"
 
     def rights(self) -> Sequence[Permission]:
-        """Changing StatefulSets."""
         return [Permission("patch", "statefulsets", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The size is kept to be put back."""
         body = cluster.get("statefulsets", self.name, self.namespace)
         self._size, self._uid = int(body["spec"].get("replicas", 1)), body["metadata"]["uid"]
         return f"{self._size} instances"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The size as it was."""
         patch = [{"op": "replace", "path": "/spec/replicas", "value": self._size}]
         return [ByPatch(self.namespace, "statefulsets", self.name, self._uid, patch)]
 
     def inject(self, cluster: Cluster) -> None:
-        """Adds it."""
         cluster.patch("statefulsets", self.name, {"spec": {"replicas": self._size + 1}}, self.namespace)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
@@ -201,11 +189,9 @@ class InstanceAdded:
         return f"{self.added} was made"
 
     def revert(self, cluster: Cluster) -> None:
-        """Gives the size back."""
         cluster.patch("statefulsets", self.name, {"spec": {"replicas": self._size}}, self.namespace)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The new instance exists no more."""
         seen(lambda _: self._exists(cluster), equal_to(False), within, f"{self.added} must be gone")
         return f"{self.name} has {self._size} instances again"
 

@@ -1,4 +1,4 @@
-"""A volume has no space left: whoever writes to it is refused, until the space is given back."""
+"""Fills a persistent volume, so that writes fail with ENOSPC."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ Json = dict[str, Any]
 
 _FILLER = ".holdfast-full"  # in the volume's own folder; what does not fit into it as a whole goes into a second one
 _COMMAND_S = 30.0  # seconds for one command; a gibibyte is reserved in milliseconds, the last blocks are written
-_BACK_S = 60.0  # seconds until a container whose store has ended for want of space can be entered again
-_NEXT_TO_NOTHING = 64 * 1024  # bytes: a block or two may come free at any time, no store can go on with that
+_BACK_S = 60.0  # timeout until a container that crashed on the full volume accepts exec again
+_NEXT_TO_NOTHING = 64 * 1024  # bytes: a block or two may be freed at any time, too little for any store
 # A volume may be somewhat larger than its claim, as some providers round up; one of another size is not the claim's.
 _ROUNDED_UP = 1.1
 
-# Ends by itself first; then the space is reserved in one piece where possible, and the rest written block by block.
+# Sets the timer for the revert, allocates the space with fallocate, and fills the rest block by block.
 _FILL = f"""
 set -eu
 command -v setsid > /dev/null
@@ -56,9 +56,9 @@ class _Space:
 
 @dataclass(slots=True)
 class VolumeFull(InOneContainer):
-    """Takes all the space that is left on the claimed volume which a container has at `folder`, for `seconds`.
+    """Fills the PVC that a container mounts at `folder`, for `seconds`.
 
-    Refused where the volume has no size of its own: filling it would fill the disk of its machine.
+    Refused if the volume has no size limit of its own: that would fill the node's disk.
     """
 
     place: Place
@@ -70,7 +70,6 @@ class VolumeFull(InOneContainer):
 
     @property
     def target(self) -> str:
-        """Which volume of which pod."""
         return f"the volume at {self.folder} of {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
@@ -82,7 +81,7 @@ class VolumeFull(InOneContainer):
         if space.size > claimed * _ROUNDED_UP:
             raise Refusal(
                 f"The volume {self._claim} has no size of its own ({space.size} bytes where {claimed} are claimed): "
-                "filling it would fill the disk of its machine.",
+                "filling it would fill the disk of its node.",
                 "Use a storage class whose volumes have a size.",
                 ExitCode.UNSAFE_TARGET,
             )
@@ -91,16 +90,15 @@ class VolumeFull(InOneContainer):
         return f"{space.free} of {space.size} bytes free"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The space is given back by whichever instance has the volume then."""
+        """Any pod that mounts the volume by then can delete the filler files."""
         command = ["sh", "-c", _GIVE_BACK, "give-back", self.folder]
         return [InContainer(self.place.namespace, self.place.pod, "", self.place.container, command)]
 
     def inject(self, cluster: Cluster) -> None:
-        """Takes the space."""
         self._full = _read(self._run(cluster, _FILL + _LOOK, self.folder, f"{self.seconds:g}"))
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Next to nothing was free at the end of `inject`: a store that has ended for want of space cannot be asked."""
+        """Uses the figures from `inject`: the container may have crashed since."""
         del cluster, within
         space = self._full
         if space is None or space.free > _NEXT_TO_NOTHING or not space.fillers:
@@ -108,7 +106,7 @@ class VolumeFull(InOneContainer):
         return f"{space.free} of {space.size} bytes of {self._claim} are free"
 
     def revert(self, cluster: Cluster) -> None:
-        """Gives the space back, as soon as there is a container that can."""
+        """Deletes the filler files, retrying until a container accepts exec."""
 
         def give_back(_: Deadline) -> int:
             return self._exec(cluster, _GIVE_BACK, self.folder).code
@@ -140,12 +138,12 @@ class VolumeFull(InOneContainer):
 
 
 def lacking(cluster: Cluster, place: Place, folder: str) -> str:
-    """Why the volume of a ready container at `folder` has no size; empty when it has, or when nobody can tell."""
+    """Why the volume at `folder` cannot be filled; empty if it can, or if that is unknown."""
     try:
         VolumeFull(place, folder, 0.0).precheck(cluster)
     except Refusal as error:
         return str(error)
-    except (FaultFailed, ApiError):  # no reason to leave a promise out: the fault itself will say it
+    except (FaultFailed, ApiError):  # no reason to skip the scenario: the fault itself will report it
         return ""
     return ""
 
@@ -161,7 +159,7 @@ def _read(told: str) -> _Space:
 
 
 def _claim_at(pod: Json, place: Place, folder: str) -> str:
-    """The claim that a container has at a folder. Raises Refusal when it is none."""
+    """The PVC that a container mounts at a folder. Raises Refusal if there is none."""
     claims = claims_of(pod)
     for container in pod["spec"]["containers"]:
         for mount in container.get("volumeMounts", []) if container["name"] == place.container else []:
@@ -169,6 +167,6 @@ def _claim_at(pod: Json, place: Place, folder: str) -> str:
                 return claims[mount["name"]]
     raise Refusal(
         f"{place} has no claimed volume at {folder}.",
-        "Only a volume of its own can be filled: what lies on the machine's disk is everybody's.",
+        "Only a PersistentVolumeClaim can be filled: the node's disk is shared.",
         ExitCode.UNSAFE_TARGET,
     )

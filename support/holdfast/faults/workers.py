@@ -1,4 +1,4 @@
-"""One working process of a background worker is killed in the middle of its work."""
+"""Kills one child process of a background worker."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _COMMAND_S = 10.0  # seconds for one command in a container; they do their work 
 
 @dataclass(slots=True)
 class ChildKilled(InOneContainer, LeavesNothing):
-    """One child of the main process ends without notice; the main process and the container go on."""
+    """Sends SIGKILL to one child of the main process; the main process and the container keep running."""
 
     place: Place
     pid: int
@@ -32,11 +32,9 @@ class ChildKilled(InOneContainer, LeavesNothing):
 
     @property
     def target(self) -> str:
-        """Which process of which pod."""
         return f"child process {self.pid} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pod is ready."""
         if not is_ready(cluster.get("pods", self.place.pod, self.place.namespace)):
             sentence = f"The pod {self.place.pod} is not ready already."
             raise Refusal(sentence, "Wait until the system is whole.", ExitCode.UNSAFE_TARGET)

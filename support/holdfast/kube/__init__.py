@@ -1,4 +1,4 @@
-"""Kubernetes as the suite sees it: objects, commands inside containers, logs, watches, ways to a pod."""
+"""A small Kubernetes client: objects, exec, logs, watches and the pod proxy."""
 
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound, Unreachable, WatchExpired

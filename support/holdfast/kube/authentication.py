@@ -1,4 +1,4 @@
-"""Who the suite is for a cluster: tokens, files that are renewed, and programs that sign in, as kubectl uses them."""
+"""Cluster authentication as in kubectl: tokens, token files, basic auth and exec credential plugins."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ from holdfast.base.waiting import Deadline
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
 
-_TOLD_AFTER_S = 5.0  # a program that takes longer is named, so that nobody wonders why nothing happens
+_TOLD_AFTER_S = 5.0  # a slower plugin is named on stderr, to explain the wait
 _WITHIN_S = 60.0  # longest wait for a program: a person may have to confirm in a browser
-_GLANCE_S = 1.0  # pause between two looks at what a slow program says: a question to the user is seen at once
-_AGAIN_S = 10.0  # pause after an answer that helps nobody: not one call of the program for every request
+_GLANCE_S = 1.0  # how often a slow plugin's stderr is forwarded: it may prompt the user
+_AGAIN_S = 10.0  # backoff after a useless answer, so that the plugin does not run for every request
 _TOKEN = re.compile("[!-~]+")  # visible ASCII: anything else cannot stand in a header
-_SUCCESSORS = {  # of the ways to sign in that kubectl no longer has
+_SUCCESSORS = {  # of the auth providers that kubectl has removed
     "gcp": ("gke-gcloud-auth-plugin", "Install it, then run `gcloud container clusters get-credentials` again."),
     "azure": ("kubelogin", "Install it, then run `kubelogin convert-kubeconfig`."),
 }
@@ -36,7 +36,7 @@ _SUCCESSORS = {  # of the ways to sign in that kubectl no longer has
 
 @dataclass(frozen=True, slots=True)
 class Credential:
-    """What one request shows; empty for a context that shows a certificate of its kubeconfig, or nothing."""
+    """The credential of one request; empty if the context uses its kubeconfig's client certificate, or nothing."""
 
     authorization: str = ""  # the header of this name
     certificate: str = ""  # PEM, with its key: from a program
@@ -45,9 +45,9 @@ class Credential:
 
 
 class SignIn:
-    """The credentials of one context, always the present ones. Thread-safe.
+    """The current credentials of one context. Thread-safe.
 
-    A program is asked again only when its answer has ended or was refused.
+    An exec plugin runs again only when its credential has expired or was rejected.
     """
 
     def __init__(self, access: Access, *, told_after: float = _TOLD_AFTER_S, within: float = _WITHIN_S) -> None:
@@ -59,16 +59,13 @@ class SignIn:
 
     @property
     def remedy(self) -> str:
-        """What a user does whose credentials are refused."""
+        """The remedy for rejected credentials."""
         if "auth-provider" in self._access.user:  # its token is renewed by kubectl, which writes it down
             return f"Let kubectl renew them: kubectl --context {self._access.context} version"
         return "Sign in again or choose another context."
 
     def credential(self, refused: Credential | None = None) -> Credential:
-        """What the next request shows; `refused` is what the server has just not accepted.
-
-        Raises Refusal with the cause when there is nothing to show.
-        """
+        """The credential for the next request; `refused` was just rejected. Raises Refusal if there is none."""
         user = self._access.user
         if user.get("tokenFile") or user.get("token"):
             return self._bearer(self._newest_token(user.get("tokenFile")))
@@ -88,7 +85,7 @@ class SignIn:
         raise Refusal(sentence, "Copy it again, on one line.", ExitCode.MISSING_RIGHT)
 
     def _newest_token(self, file: str | None) -> str:
-        """Read for every request: who renews a file tells nobody, and to read it costs less than to ask its age."""
+        """Reads the file for every request: it is rotated without notice, and reading is as cheap as stat."""
         try:
             self._token = (Path(file).read_text(encoding="utf-8") if file else "") or self._token
         except (OSError, UnicodeDecodeError) as error:
@@ -98,7 +95,7 @@ class SignIn:
         return self._token.strip()
 
     def _from_program(self, refused: Credential | None) -> Credential:
-        with self._lock:  # who comes meanwhile gets the same answer
+        with self._lock:  # concurrent callers share one answer
             before = self._answer
             if isinstance(before, Credential) and before != refused and time.time() < before.ends:
                 return before
@@ -119,10 +116,7 @@ class SignIn:
 
 
 def ask(access: Access, told_after: float, within: float) -> Credential:
-    """Calls the program that signs in to a context, and tells on standard error when it lets us wait.
-
-    Raises Refusal with the program's own last words when it has no credentials for us.
-    """
+    """Runs a context's exec credential plugin. Raises Refusal with its last output line if it fails."""
     program = access.user["exec"]
     words = [str(program.get("command")), *map(str, program.get("args") or [])]
     name, context = _called(words), f'the context "{access.context}"'
@@ -151,7 +145,7 @@ def ask(access: Access, told_after: float, within: float) -> Credential:
 def _run(
     words: Sequence[str], environment: dict[str, str], waiting: str, told_after: float, within: float
 ) -> subprocess.CompletedProcess[bytes]:
-    """The program's end. What it says is shown while it lets us wait: it may ask the user for something."""
+    """Runs the plugin, forwarding its stderr while it is slow: it may prompt the user."""
     stdin = None if _at_terminal() else subprocess.DEVNULL
     pipe, shown, told = subprocess.PIPE, 0, False
     deadline, patience = Deadline(within), Deadline(told_after)
@@ -192,7 +186,7 @@ def _environment(access: Access) -> dict[str, str]:
 
 
 def _at_terminal() -> bool:
-    """Whether a program may ask the user: one in the background would be stopped by the terminal for it."""
+    """Whether a plugin may prompt: in a background job the terminal would stop it."""
     try:
         return os.tcgetpgrp(0) == os.getpgrp()
     except OSError:  # standard input is no terminal
@@ -223,7 +217,7 @@ def _credential_in(status: Any) -> Credential:
 
 
 def _token_of(provider: Json, context: str) -> str:
-    """The token of OpenID Connect, which kubectl still has; Refusal for what it has given up."""
+    """The OIDC token; raises Refusal for the auth providers that kubectl has removed."""
     name = str(provider.get("name"))
     if name == "oidc":
         return str((provider.get("config") or {}).get("id-token") or "")

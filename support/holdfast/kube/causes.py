@@ -1,4 +1,4 @@
-"""Why a cluster cannot be used: the one true cause of a first call that failed, with the remedy that fits it."""
+"""Turns the failure of the first API call into its root cause and a remedy."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _NO_ROUTE = "Check the way there (network, VPN, firewall), or choose another con
 
 
 def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Refusal:
-    """What a user is told; `remedy` is for credentials that are not accepted."""
+    """`remedy` is used if the credentials were rejected."""
     if isinstance(error, ApiError) and error.status:
         return _answered(error, server, context, remedy)
     chain = list(_chain(error))
@@ -39,7 +39,7 @@ def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Ref
     elif distrust := one(ssl.SSLCertVerificationError):
         sentence, mended_by = _distrusted(distrust, server, way)
     elif one(socket.gaierror):
-        sentence = f"Nobody here knows the name {host} {way}."
+        sentence = f"The host name {host} cannot be resolved {way}."
         mended_by = "Check the network (VPN, DNS), or correct the server in the kubeconfig."
     elif one(ConnectionRefusedError):
         sentence, mended_by = f"No cluster answers at {server} {way}.", START_ONE
@@ -69,7 +69,7 @@ def _distrusted(error: ssl.SSLCertVerificationError, server: str, way: str) -> t
         return sentence, "Correct the server in the kubeconfig, or give the right name there as tls-server-name."
     if error.verify_code in _BAD_TIME:
         sentence = f"The certificate of the cluster at {server} is not valid now {way}: {why}."
-        return sentence, "Renew it, or set the clock of this machine."
+        return sentence, "Renew it, or set the clock of this host."
     sentence = f"The certificate of the cluster at {server} is not from the authority that is expected {way}: {why}."
     return sentence, "Take the kubeconfig from the cluster again: one that was made anew has a new authority."
 

@@ -37,7 +37,7 @@ class Changes:
         try:
             self._until_change(within)
         except (WatchExpired, Unreachable):
-            return  # the next observation reads everything anew and says what is wrong
+            return  # the next observation reads everything again and says what is wrong
 
     def _until_change(self, within: float) -> None:
         started = time.monotonic()

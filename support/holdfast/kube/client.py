@@ -1,4 +1,4 @@
-"""The cluster client: plain JSON in and out, every call bounded, nothing repeated, every change written down."""
+"""The cluster client: plain JSON, a timeout on every call, no retries, and a log of every mutation."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ class Cluster:
     def connect(cls, kubeconfig: Path | Sequence[Path], context: str | None, within: float = 4.0) -> Cluster:
         """A client whose server has answered once, `within` seconds at most; `holdfast.clusters.choice` chooses it.
 
-        Raises Refusal when there is no configuration, no such context, or nobody answers.
+        Raises Refusal when there is no configuration, no such context, or no answer.
         """
         transport, name = open_transport(kubeconfig, context, within)
         return cls(transport, name, transport.server)
@@ -61,14 +61,14 @@ class Cluster:
         return answer.get("items") or [], str(answer.get("metadata", {}).get("resourceVersion", ""))
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
-        """Makes an object; Conflict when one of that name exists."""
+        """Raises Conflict if the object exists."""
         name = str(body.get("metadata", {}).get("name", ""))
         self._record("create", kind, name, namespace)
         query = {"fieldManager": _FIELD_MANAGER}
         return self._json("POST", kind_of(kind).path(namespace), query, body)
 
     def apply(self, body: Json, namespace: str | None = None) -> Json:
-        """Makes the object as described, whatever is there now (server-side apply, conflicts overruled)."""
+        """Server-side apply, forcing conflicts."""
         kind, metadata = kind_of_object(body), body["metadata"]
         home = metadata.get("namespace") or namespace
         self._record("apply", kind.plural, metadata["name"], home)
@@ -92,7 +92,7 @@ class Cluster:
         return self._json("PATCH", path, {"fieldManager": _FIELD_MANAGER}, body, _PATCHES[how])
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
-        """Asks for the end of an object, with `grace` seconds when given; one that is gone already is no error."""
+        """Deletes an object, with a grace period of `grace` seconds if given. A missing object is no error."""
         self._record("delete", kind, name, namespace)
         body: Json = {"propagationPolicy": "Background"}
         if grace is not None:
@@ -104,14 +104,14 @@ class Cluster:
                 raise
 
     def evict(self, pod: str, namespace: str) -> None:
-        """Asks whether a pod may be taken away, as maintenance does; ApiError with status 429 when it may not now."""
+        """Evicts a pod. Raises ApiError with status 429 if that is not allowed now."""
         self._record("evict", "pods", pod, namespace)
         metadata = {"name": pod, "namespace": namespace}
         body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata}
         self._json("POST", kind_of("pods").path(namespace, pod, "eviction"), {}, body)
 
     def token(self, account: str, namespace: str, seconds: int) -> str:
-        """A credential of a service account, which ends with the account or after so many seconds (600 at least)."""
+        """A service account token that expires after `seconds` (at least 600)."""
         self._record("create", "serviceaccounts", account, namespace, "token")
         body = {
             "apiVersion": "authentication.k8s.io/v1",
@@ -159,7 +159,7 @@ class Cluster:
         return execute(self._streams(), namespace, pod, command, container, stdin, within)
 
     def dialogue(self, namespace: str, pod: str, command: Sequence[str], container: str | None = None) -> ExecSession:
-        """Starts a command in a container that is asked again and again."""
+        """Starts a long-running command that answers requests on its stdin."""
         return ExecSession(self._streams(), namespace, pod, command, container)
 
     def _streams(self) -> ApiTransport:
@@ -177,7 +177,7 @@ class Cluster:
         since_s: int | None = None,
         tail: int | None = None,
     ) -> str:
-        """What a container has written: of the present run, or of the one before (`previous`)."""
+        """The container's log, or that of its `previous` run."""
         query = {
             "container": container,
             "previous": "true" if previous else None,
@@ -208,7 +208,7 @@ class Cluster:
     def allowed(
         self, verb: str, kind: str, namespace: str | None = None, subresource: str = "", name: str = ""
     ) -> bool:
-        """Whether the API server would let the suite do this (asked beforehand, nothing is changed)."""
+        """Whether RBAC allows this, by a SelfSubjectAccessReview."""
         known = kind_of(kind)
         attributes = {"verb": verb, "group": known.group, "resource": known.plural}
         attributes |= {"namespace": namespace or "", "subresource": subresource, "name": name}
@@ -225,7 +225,7 @@ class Cluster:
         return str(self._json("GET", "/version")["gitVersion"])
 
     def now(self) -> datetime:
-        """The cluster's time, right to a second: what it has written has its age by this clock, not by the suite's."""
+        """The API server's time, to a second. Use it for the age of objects."""
         return self._transport.now()
 
     def _json(

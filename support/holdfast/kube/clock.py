@@ -1,4 +1,4 @@
-"""The cluster's time more finely than the cluster tells it, for signatures and events that are a moment apart."""
+"""The cluster's time with sub-second precision, for signatures and closely spaced events."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ _SAME_CLOCK_S = 2.0  # the cluster tells its time to a second: a smaller differe
 
 
 def refined(told: datetime) -> float:
-    """In seconds since 1970: the suite's own clock where it agrees with what the cluster has just told, else that."""
+    """Unix time: the local clock if it agrees with the API server's `told`, else `told`."""
     own = time.time()
     return own if abs(told.timestamp() - own) <= _SAME_CLOCK_S else told.timestamp()

@@ -1,4 +1,4 @@
-"""From a kubeconfig to a connection whose server has answered, or to one clear sentence why not."""
+"""Opens an authenticated connection from a kubeconfig, or raises a Refusal that says why not."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, within: float) -> tuple[ApiTransport, str]:
     """The connection and the name of its context, after the cluster has accepted its credentials.
 
-    Everything that can hang is bounded by `within` seconds, but for a program that signs in: that has its own limit.
+    Everything that can hang is bounded by `within` seconds, but for a program that authenticates: that has its own limit.
     Raises Refusal: no configuration, no such context, no way there, credentials not accepted.
     """
     access = _read(kubeconfig, context)
@@ -45,7 +45,7 @@ def _read(kubeconfig: Path | Sequence[Path], context: str | None) -> Access:
 
 
 def _in_cluster() -> Access:
-    """The account that Kubernetes gives to every pod."""
+    """The pod's service account."""
     host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
     server = f"https://{f'[{host}]' if ':' in host else host}:{port}"
     cluster = {"server": server, "certificate-authority": f"{_ACCOUNT}/ca.crt"}
@@ -53,7 +53,7 @@ def _in_cluster() -> Access:
 
 
 def _try(transport: ApiTransport, within: float) -> Exception | None:
-    """Asks something that everybody may ask who has signed in, and nobody else: /version would answer strangers."""
+    """Makes a call that every authenticated user may make and no anonymous one; /version is public."""
     question = {
         "apiVersion": "authorization.k8s.io/v1",
         "kind": "SelfSubjectAccessReview",
@@ -63,7 +63,7 @@ def _try(transport: ApiTransport, within: float) -> Exception | None:
     try:
         json.loads(transport.send("POST", path, {}, question, "application/json", within))
     except Forbidden as error:
-        return error if "system:anonymous" in error.message else None  # somebody, though one who may not even ask
+        return error if "system:anonymous" in error.message else None  # authenticated, but denied
     except ValueError as error:
         return ApiError(200, "no Kubernetes answer", str(error))
     except Exception as error:  # handed to the waiting thread, which tells it to the user

@@ -1,4 +1,4 @@
-"""Connections to an API server: certificates, names and proxies, read by the `kubernetes` package."""
+"""Connection pools for an API server: TLS and proxy settings, parsed by the `kubernetes` package."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _LOADERS: Any = kubernetes_config  # the package has no types here
 
 
 def pool_for(access: Access, credential: Credential) -> urllib3.PoolManager:
-    """Connections that show the certificate of the credential, else that of the kubeconfig.
+    """A pool that presents the credential's client certificate, else the kubeconfig's.
 
     Raises Refusal when the context is described in a way that cannot be used.
     """
@@ -38,12 +38,12 @@ def pool_for(access: Access, credential: Credential) -> urllib3.PoolManager:
     except (ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError) as error:
         reason = str(error).splitlines()[0] if str(error) else type(error).__name__
         sentence = f'The context "{access.context}" is described in a way that cannot be used ({reason}).'
-        raise Refusal(sentence, "Mend it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
+        raise Refusal(sentence, "Correct it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
     return pool
 
 
 def connect(pool: urllib3.PoolManager, url: str, within: float) -> socket.socket:
-    """A connection for something else than HTTP: the same way, the same certificates, `within` seconds at most."""
+    """A raw socket with the pool's proxy and TLS settings, for WebSockets."""
     connections = pool.connection_from_url(url)
     line = connections._new_conn()  # urllib3 lends its connections to nobody, and this must not go back to the pool
     line.timeout = within
@@ -78,7 +78,7 @@ def _prepare_proxy(configuration: Any, *, own: bool) -> None:
     """As kubectl does it.
 
     The environment's exceptions (NO_PROXY) do not hold for a cluster's own proxy, and only that is asked for a server
-    on this machine. The proxy looks up the server's name, and the account for the proxy may stand in its URL.
+    on this host. The proxy looks up the server's name, and the account for the proxy may stand in its URL.
     """
     configuration.no_proxy = "" if own else f"{configuration.no_proxy or ''},{_THIS_MACHINE}"
     if not configuration.proxy:

@@ -1,4 +1,4 @@
-"""Settings of the platform that enter the bars, read from its own parts where they can be seen."""
+"""Control plane settings that enter recovery budgets, read from the flags of its pods where visible."""
 
 from __future__ import annotations
 
@@ -8,43 +8,43 @@ from collections.abc import Sequence
 from holdfast.kube import ApiError, Cluster, Json
 
 _SYSTEM = "kube-system"
-# How a control plane is set when nothing else is said, in seconds.
-_STOCK_NOT_READY_S = 50.0  # without a sign of life until a machine counts as lost (node-monitor-grace-period)
+# Kubernetes' defaults.
+_STOCK_NOT_READY_S = 50.0  # without a heartbeat until a node counts as lost (node-monitor-grace-period)
 _STOCK_EVICTION_S = 300.0  # until what ran on it is replaced (default tolerations)
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 
 
 def metrics_resolution(cluster: Cluster, otherwise: float) -> float:
-    """Seconds between two figures of the metrics API; `otherwise` where its settings cannot be seen."""
+    """metrics-server's --metric-resolution in seconds; `otherwise` if it is not visible."""
     found = _flag(_commands(cluster, "k8s-app=metrics-server"), "metric-resolution")
     return span(found) if found else otherwise
 
 
 def autoscaler_period(cluster: Cluster, otherwise: float) -> float:
-    """Seconds between two looks of the autoscaler."""
+    """The HPA sync period in seconds."""
     found = _flag(_commands(cluster, "component=kube-controller-manager"), "horizontal-pod-autoscaler-sync-period")
     return span(found) if found else otherwise
 
 
 def not_ready_after(cluster: Cluster) -> float:
-    """Seconds without a sign of life after which a machine counts as lost."""
+    """Seconds without a heartbeat until a node is NotReady."""
     found = _flag(_commands(cluster, "component=kube-controller-manager"), "node-monitor-grace-period")
     return span(found) if found else _STOCK_NOT_READY_S
 
 
 def evicted_after(cluster: Cluster) -> float:
-    """Seconds after which what ran on a lost machine is replaced, as the platform sets it for everybody."""
+    """The default toleration, in seconds, before pods are evicted from an unreachable node."""
     found = _flag(_commands(cluster, "component=kube-apiserver"), "default-unreachable-toleration-seconds")
     return float(found) if found else _STOCK_EVICTION_S
 
 
 def span(text: str) -> float:
-    """Seconds of a span as Kubernetes' programs write it: "16s", "1m30s"."""
+    """Seconds of a Go duration such as "16s" or "1m30s"."""
     return sum(float(number) * _UNITS[unit] for number, unit in re.findall(r"([\d.]+)(ms|s|m|h)", text))
 
 
 def _commands(cluster: Cluster, labels: str) -> list[str]:
-    """Words of the commands of a program of the control plane; none where it is hidden, as on managed platforms."""
+    """Command and args of a control plane component; empty where it is hidden, as on managed clusters."""
     try:
         pods = cluster.list("pods", _SYSTEM, labels)
     except ApiError:

@@ -25,11 +25,11 @@ class Conflict(ApiError):
 
 
 class Forbidden(ApiError):
-    """The suite lacks the right to do this (403)."""
+    """RBAC denies the call (403)."""
 
 
 class Unreachable(ApiError):
-    """Nobody answered within the time given; status is 0. The call may or may not have taken effect."""
+    """No answer in time; status is 0. The call may or may not have taken effect."""
 
 
 class WatchExpired(ApiError):

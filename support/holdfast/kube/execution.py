@@ -23,7 +23,7 @@ _STDIN, _STDOUT, _STDERR, _RESULT, _CLOSE = 0, 1, 2, 3, 255
 
 @dataclass(frozen=True, slots=True)
 class ExecResult:
-    """What a command wrote and how it ended (0 = well)."""
+    """The output and exit code of a command."""
 
     stdout: str
     stderr: str
@@ -62,9 +62,9 @@ def execute(
 
 
 class ExecSession:
-    """A command that goes on running, and answers each line with a text that ends in a zero byte.
+    """A long-running command that answers each input line with a NUL-terminated text.
 
-    Starting a command costs the cluster more than most commands do. Raises as `execute` when it cannot be started.
+    An exec costs the cluster more than most commands do. Raises as `execute` if it cannot be started.
     """
 
     def __init__(
@@ -73,7 +73,7 @@ class ExecSession:
         self._line = _open(transport, namespace, pod, command, container, True, _CONNECT_S)
 
     def ask(self, question: str, within: float) -> str | None:
-        """The answer. None when it has not come in so many seconds, or the command has ended: then all is over."""
+        """The answer; None on timeout or if the command has exited, which closes the session."""
         deadline, told = Deadline(within), bytearray()
         with contextlib.suppress(OSError, websocket.WebSocketException):
             _hurry(self._line, deadline)
@@ -125,7 +125,7 @@ def _receive(line: Any, deadline: Deadline) -> dict[int, bytearray]:
     while True:
         _hurry(line, deadline)
         try:
-            # Signs of life as well: they must not prolong the wait.
+            # Control frames too: pings must not extend the timeout.
             kind, frame = line.recv_data_frame(control_frame=True)
         except (OSError, websocket.WebSocketException):
             if told[_RESULT]:  # the last that comes: the server may hang up before its end is answered
@@ -138,7 +138,7 @@ def _receive(line: Any, deadline: Deadline) -> dict[int, bytearray]:
 
 
 def _hurry(line: Any, deadline: Deadline) -> None:
-    """Bounds the next exchange by what is left of the time."""
+    """Sets the socket timeout to the remaining time."""
     if deadline.over:
         raise TimeoutError
     line.settimeout(deadline.left())

@@ -1,4 +1,4 @@
-"""Kubeconfig files as kubectl reads them: several in a row, the first that names a thing counts, paths from its folder.
+"""Reads kubeconfig files as kubectl does: merged, the first definition wins, paths relative to their file.
 
 The `kubernetes` package lets the last file choose the current context, and cannot read a file without one.
 """
@@ -40,7 +40,7 @@ class Kubeconfig:
     users: Mapping[str, Json]
 
     def access(self, context: str = "") -> Access:
-        """The way into a cluster; without a context, that of the current one.
+        """The cluster and user of a context, by default the current one.
 
         Raises Refusal when there is no file, or the context or the cluster that it names is not known.
         """
@@ -105,7 +105,7 @@ def _body_of(file: Path) -> Json | None:
 def _refusal(file: Path, reason: str) -> Refusal:
     return Refusal(
         f"{file} is no kubeconfig ({' '.join(reason.split())}).",
-        "Mend it, or name another one with HOLDFAST_KUBECONFIG.",
+        "Correct it, or name another one with HOLDFAST_KUBECONFIG.",
         ExitCode.NO_PLATFORM,
     )
 

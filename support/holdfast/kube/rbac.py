@@ -1,4 +1,4 @@
-"""Rights of the account under which the suite works: what one is, and which of them it lacks."""
+"""RBAC permissions, and which of them the current account lacks."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from holdfast.kube.client import Cluster
 
 ANYTHING = "*"  # every verb or every kind, as a rule of RBAC writes it
-_AT_ONCE = 8  # questions: a run needs some eighty rights, and an answer from afar takes a tenth of a second
+_AT_ONCE = 8  # concurrent reviews: a run needs some eighty, at 0.1 s each on a remote cluster
 
 
 @dataclass(frozen=True, slots=True)
 class Permission:
-    """One thing the suite must be allowed to do; without a namespace: in the whole cluster."""
+    """One RBAC permission; cluster-wide if it has no namespace."""
 
     verb: str
     kind: str

@@ -1,4 +1,4 @@
-"""Label selectors of Kubernetes: which objects they mean."""
+"""Kubernetes label selectors."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ Json = dict[str, Any]
 
 
 def selects(selector: Json, labels: Mapping[str, str]) -> bool:
-    """Whether a selector with `matchLabels` and `matchExpressions` means an object with these labels; {} means all."""
+    """Whether a selector's `matchLabels` and `matchExpressions` match these labels; {} matches all."""
     known = all(labels.get(key) == value for key, value in (selector.get("matchLabels") or {}).items())
     return known and all(_fits(labels, term) for term in selector.get("matchExpressions") or [])
 

@@ -1,4 +1,4 @@
-"""One HTTP call to the API server: bounded, never repeated, errors as our own exceptions."""
+"""HTTP calls to the API server: with timeouts, without retries, raising holdfast's own exceptions."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class ApiTransport:
         self._pool, self._certificate = pool_for(access, shown := sign_in.credential()), shown.certificate
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
-        """The body of a good answer; ApiError for any other, Unreachable when nobody answers within `within` s."""
+        """The response body. Raises ApiError for an error status, Unreachable after `within` seconds."""
         payload = None if body is None else json.dumps(body).encode()
         status, data = self._request(method, self._url(path, query), payload, {"Content-Type": content}, within)
         if status >= 400:  # every refusal of the API server is a Status object with a 4xx or 5xx
@@ -159,10 +159,7 @@ class ApiTransport:
             raise Unreachable(0, "the API server did not answer", f"{method} {url}: {error}") from error
 
     def _signed_in(self, attempt: Callable[[Credential], T]) -> T:
-        """Does something under the present credentials, and again when they have just been renewed.
-
-        That repeats nothing: what was refused with 401 was not begun.
-        """
+        """Runs `attempt`, and once more after a 401 if there are newer credentials. That is safe: it had no effect."""
         credential = self._credential()
         try:
             return attempt(credential)
@@ -179,7 +176,7 @@ class ApiTransport:
 
     def _pool_for(self, credential: Credential) -> urllib3.PoolManager:
         with self._lock:
-            if credential.certificate != self._certificate:  # a connection shows the one with which it was opened
+            if credential.certificate != self._certificate:  # a connection keeps its client certificate
                 self._pool, self._certificate = pool_for(self._access, credential), credential.certificate
             return self._pool
 
@@ -189,7 +186,7 @@ def _headers(credential: Credential) -> dict[str, str]:
 
 
 def _all_of(answer: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
-    """The body, as long as it comes in time: the limits of urllib3 hold for each piece of it."""
+    """Reads the body within the deadline; the library's timeout applies to each read only."""
     pieces = []
     try:
         while piece := answer.read1():

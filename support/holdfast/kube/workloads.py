@@ -1,4 +1,4 @@
-"""Which pods are the instances of a workload: those that it owns, whoever else carries the same labels."""
+"""Pod and workload status. A workload's pods are found by ownerReferences, not by labels alone."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.kube.kinds import Json
 _FINISHED = ("Succeeded", "Failed")  # an evicted pod has failed
 _MISSING_KEY = re.compile(r"couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?:\S+/)?(?P<name>\S+)")
 _SHORT = 200  # characters of a reason told by Kubernetes; its first sentence says it
-# A container that has run for so long is a good one to Kubernetes: the next time it is started again at once.
+# After running this long, Kubernetes resets a container's restart back-off.
 _STEADY = timedelta(minutes=10)
 
 
@@ -35,7 +35,7 @@ class Workload(Protocol):
 
 
 def instances(cluster: Cluster, namespace: str, workload: Workload) -> list[Json]:
-    """The pods that a workload owns and that have not finished; those on their way out are among them."""
+    """The unfinished pods that a workload owns, including terminating ones."""
     pods = cluster.list("pods", namespace, workload.selector)
     if workload.kind != "Deployment":
         return _owned(pods, workload.kind, [workload.name])
@@ -58,35 +58,35 @@ def names_of_owners(body: Json, kind: str) -> set[str]:
 
 
 def is_finished(pod: Json) -> bool:
-    """Whether a pod has ended for good, well or badly."""
+    """Whether a pod has Succeeded or Failed."""
     return pod.get("status", {}).get("phase") in _FINISHED
 
 
 def is_ready(body: Json) -> bool:
-    """Whether a pod or a machine is ready and stays: not finished, and not on its way out."""
+    """Whether a pod or node is Ready, and neither finished nor terminating."""
     conditions = body.get("status", {}).get("conditions", [])
     ready = any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
     return ready and not is_finished(body) and "deletionTimestamp" not in body["metadata"]
 
 
 def takes_pods(machine: Json) -> bool:
-    """Whether a machine is ready and may be given new pods: one that is cordoned keeps those that it has."""
+    """Whether a node is Ready and not cordoned."""
     return is_ready(machine) and not machine.get("spec", {}).get("unschedulable")
 
 
 def is_reserved(machine: Json) -> bool:
-    """Whether a taint keeps ordinary pods off a machine, as it does off a control plane or a virtual machine."""
+    """Whether a taint keeps ordinary pods off a node, as it does off a control plane or a virtual node."""
     return any(one["effect"] in ("NoSchedule", "NoExecute") for one in machine.get("spec", {}).get("taints", []))
 
 
 def claims_of(pod: Json) -> dict[str, str]:
-    """What a pod keeps for longer than it lives: name of the volume -> name of the claim."""
+    """A pod's PVCs: volume name -> claim name."""
     volumes = pod["spec"].get("volumes", [])
     return {one["name"]: one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one}
 
 
 def mounts_nothing_lasting(pod: Json, container: str) -> bool:
-    """Whether all that a container writes goes with its pod."""
+    """Whether a container mounts only ephemeral volumes."""
     fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
     lasting = {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
     own = (one for one in pod["spec"]["containers"] if one["name"] == container)
@@ -112,11 +112,11 @@ class Restarted:
     container: str
     why: str
     ended: datetime  # the last time
-    until: datetime  # then it will have run for twice as long as before: it no longer ends again and again
+    until: datetime  # by then it has run twice as long as last time, and is no longer crash-looping
 
 
 def restarted_again(status: Json) -> Iterator[Restarted]:
-    """The containers of a pod with this status that may only seem to run."""
+    """The running containers in a pod status that may be crash-looping."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
         last, now = entry.get("lastState", {}).get("terminated") or {}, entry.get("state", {}).get("running") or {}
         told = [str(one) for one in (last.get("startedAt"), last.get("finishedAt"), now.get("startedAt")) if one]
@@ -129,19 +129,19 @@ def restarted_again(status: Json) -> Iterator[Restarted]:
 
 
 def failed_checks(cluster: Cluster, namespace: str, uid: str, probe: str) -> list[Json]:
-    """Events that tell of the failed "liveness" or "readiness" check of a pod, the latest as the last."""
+    """Events about a pod's failed "liveness" or "readiness" probe, oldest first."""
     found = cluster.list("events", namespace, fields=f"involvedObject.uid={uid}")
     told = [one for one in found if probe in str(one.get("message", "")).lower()]
     return sorted(told, key=last_told)
 
 
 def last_told(event: Json) -> str:
-    """When an event last happened, in UTC and so that a later time is a greater text; empty when it does not say."""
+    """An event's last timestamp, as sortable UTC text; empty if it has none."""
     return str(event.get("lastTimestamp") or event.get("eventTime") or "")
 
 
 def _explain(reason: str, message: str) -> str:
-    """Why a container does not start, in the words a person would search for."""
+    """Why a container is waiting."""
     missing = _MISSING_KEY.search(message)
     if missing:
         return f"cannot start: key {missing['key']} missing in {missing['kind']} {missing['name']}"

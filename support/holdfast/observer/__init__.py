@@ -1,1 +1,1 @@
-"""The observer: an agent inside the cluster that asks and probes, and the suite's side that reads its lines."""
+"""The observer: an in-cluster agent that runs queries and probes, and the client that reads its journal."""

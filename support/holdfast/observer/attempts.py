@@ -1,4 +1,4 @@
-"""Attempts as the agent wrote them down, and the journal of one run read from its lines."""
+"""Parses a probe run's journal into attempts, and measures the observer's own lateness."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ Outcome = Literal["ok", "fail", "info", "uncopied", "open"]
 
 _NEIGHBOURS = 1.5  # slots between two attempts that are half a slot late and punctual
 _PERCENTILE = 0.99  # of lateness, as the verdict asks for
-# Seconds: a quarter of the shortest gap in service that a promise speaks of (JS-802). A busy machine makes many pauses
-# of a few hundredths; no instance is lost, and out of service again, within one of them.
+# A quarter of the shortest outage that a shipped scenario limits. A busy node causes many pauses of some 10 ms, too
+# short to hide an outage.
 _HIDES_S = 0.25
 _MOST_UNWATCHED = 0.05  # of the time: with more of it the pace was not the one that was asked for
 _NO_LINE = "the observer wrote no outcome"
@@ -23,7 +23,7 @@ _NO_LINE = "the observer wrote no outcome"
 class Attempt:
     """One attempt. Times are seconds on the agent's monotonic clock.
 
-    `ok`: confirmed. `fail`: surely not applied. `info`: nobody can know. `uncopied`: applied, but on one cache server
+    `ok`: acknowledged. `fail`: certainly not applied. `info`: indeterminate. `uncopied`: applied on one replica
     only. `open`: still under way when the lines were read.
     """
 
@@ -43,7 +43,7 @@ class Attempt:
 
     @property
     def ok(self) -> bool:
-        """Whether the client was told that it is done."""
+        """Whether the write or request was acknowledged."""
         return self.outcome == "ok"
 
     @property
@@ -99,7 +99,7 @@ class Journal:
 
     @property
     def interrupted(self) -> bool:
-        """Whether it ended otherwise than by its plan: the observer itself was lost."""
+        """Whether the run ended early because the observer was lost."""
         return self.ended and self.end_reason != "over"
 
     def attempts(self, probe: str = "") -> list[Attempt]:
@@ -108,7 +108,7 @@ class Journal:
         return sorted(self._settled(found), key=lambda attempt: attempt.planned)
 
     def failed_unsteady(self, probe: str) -> list[Attempt]:
-        """What was not confirmed while the probe warmed up, and is left out of verdicts therefore."""
+        """Failed attempts during warm-up, which verdicts ignore."""
         return [one for one in self.attempts(probe) if one.start < self.steady_since and not one.ok]
 
     def _settled(self, attempts: Iterator[Attempt]) -> Iterator[Attempt]:
@@ -125,7 +125,7 @@ class Journal:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The newest attempts of a probe that were all confirmed, one after the other."""
+    """The latest unbroken streak of successful attempts."""
 
     confirmed: int
     since: float  # start of the first of them, or of what was looked at when there is none
@@ -134,7 +134,7 @@ class Row:
 
 
 def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row:
-    """The row among attempts that began at `since` or later; what began after one that still hangs is not known yet."""
+    """The streak among attempts begun at `since` or later, up to the first one that is still open."""
     begun = [one for one in attempts if one.start >= since]
     horizon = min((one.start for one in begun if one.outcome == "open"), default=float("inf"))
     settled = [one for one in begun if one.start < horizon]
@@ -164,17 +164,14 @@ def lateness(attempts: Sequence[Attempt]) -> Lateness:
 
 @dataclass(frozen=True, slots=True)
 class UnobservedGap:
-    """The time in which nobody could have been refused, because nobody asked."""
+    """The time during which no attempt started, so that an outage could have been missed."""
 
     share: float = 1.0  # of the whole time, 0 to 1
     longest: float = float("inf")  # seconds between two attempts
 
     @property
     def too_much(self) -> bool:
-        """Whether requests say too little: one attempt in a hundred may be late, so may be the time.
-
-        More of it, up to a twentieth, says enough when no pause is long enough to hide what customers notice.
-        """
+        """Whether the gaps invalidate the measurement: above 5 % of the time, or above 1 % with one long gap."""
         return self.share > 1 - _PERCENTILE and (self.share > _MOST_UNWATCHED or self.longest > _HIDES_S)
 
     def __str__(self) -> str:

@@ -1,11 +1,11 @@
-"""Comparing the clocks of two machines by asking (Cristian's algorithm), with the uncertainty that asking leaves."""
+"""Estimates the offset between two clocks, and its uncertainty (Cristian's algorithm)."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
 
-_SAMPLES = 8  # the quickest of a few questions counts: its answer leaves the least room
+_SAMPLES = 8  # the sample with the shortest round trip is used
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +27,7 @@ class ClockReading:
 
 
 def read_clock(ask: Callable[[], float], ours: Callable[[], float], samples: int = _SAMPLES) -> ClockReading:
-    """Asks for their time a few times; the answer was made somewhere between the question and its arrival here."""
+    """Samples the remote clock; each reading was taken at some point during its round trip."""
     best = ClockReading(0.0, float("inf"))
     for _ in range(samples):
         before = ours()

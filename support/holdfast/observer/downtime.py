@@ -1,4 +1,4 @@
-"""How long a service was away, as a lower and an upper bound, from attempts that were begun at planned times.
+"""Lower and upper bounds of an outage, from open-loop probe attempts.
 
 What an attempt proves: a success that lasted from start to end proves that the service worked at one moment in
 between, a failure that it did not at one moment in between. An outage therefore
@@ -17,7 +17,7 @@ from itertools import pairwise
 
 from holdfast.observer.attempts import Attempt
 
-HOLD_S = 5.0  # seconds of nothing but success until a service counts as back (contract: W)
+HOLD_S = 5.0  # uninterrupted success after which a service counts as recovered
 _NEVER = float("inf")
 
 
@@ -87,7 +87,6 @@ class Gap:
 
     @property
     def seconds(self) -> float:
-        """Its length."""
         return self.end - self.start
 
 

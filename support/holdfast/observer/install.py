@@ -1,4 +1,4 @@
-"""Brings a workload of the suite's own into the cluster: its objects, its code as a ConfigMap, until it is ready."""
+"""Installs one of holdfast's own workloads, with its code in a ConfigMap, and waits until it is Ready."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ _DIGEST = "holdfast.dev/digest"
 _ASKED = "holdfast.dev/asked-again"
 REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
 _EARLY = "looking up service account"  # a new namespace has none yet: its controller tries again
-_PULL_S = 90.0  # seconds in which a machine tries several times to get an image: one failure may be chance
+_PULL_S = 90.0  # seconds in which a node tries several times to get an image: one failure may be chance
 _DIGEST_LENGTH = 16  # hexadecimal digits; enough to tell two versions of a few files apart
 
 
@@ -52,8 +52,8 @@ class _Sight:
     pods: int = 0
     ready: int = 0
     wanted: int = 1  # ready ones
-    without: Sequence[str] = field(default_factory=tuple)  # machines on which none is ready
-    no_image: str = ""  # what a machine says, when none gets the image
+    without: Sequence[str] = field(default_factory=tuple)  # nodes on which none is ready
+    no_image: str = ""  # the kubelet's message, if no pod can pull the image
 
     def __str__(self) -> str:
         return f"{self.ready} of {self.wanted} ready" if self.pods else "no pod was made"
@@ -71,9 +71,9 @@ class Workload:
     packages: Sequence[str]  # that the code needs, by their names in the package index; they go with it
 
     def ensure(self, cluster: Cluster, source: Source, within: float) -> Sequence[str]:
-        """Installs or updates it and waits until it is ready; nothing is changed when it is there as it should be.
+        """Installs or updates the workload if needed, and waits until it is Ready.
 
-        Returns the machines that have to do without it. Raises NotInstalled when it runs nowhere.
+        Returns the nodes without a Ready pod. Raises NotInstalled if it runs nowhere.
         """
         objects = self._objects(source)
         digest = _digest(objects)
@@ -81,7 +81,7 @@ class Workload:
             for body in _marked(objects, digest):
                 cluster.apply(body)
         elif not self._look(cluster, digest).pods:
-            # After refusals its controller pauses ever longer before it tries again: a change wakes it.
+            # The controller backs off after failed creations; a change makes it retry.
             asked = {"metadata": {"annotations": {_ASKED: cluster.now().isoformat()}}}
             cluster.patch(self.kind, self.name, asked, NAMESPACE)
 
@@ -90,7 +90,7 @@ class Workload:
             passed = within - deadline.left()
             if sight.no_image and passed > _PULL_S:
                 sentence = (
-                    f"The suite's {self.name} does not run, because no machine gets its image ({sight.no_image})."
+                    f"The suite's {self.name} does not run, because no node can pull its image ({sight.no_image})."
                 )
                 raise NotInstalled(f"{sentence} Name another one in the profile: observer.image.")
             if not sight.pods and passed > REFUSED_S:
@@ -102,7 +102,7 @@ class Workload:
             return eventually(observe, _is_complete(), within, reason, retrying=(Unreachable,)).without
         except Broken as error:
             sight = self._look(cluster, digest)
-            if sight.ready and self.kind == "daemonsets":  # what needs one on a machine without it will say so
+            if sight.ready and self.kind == "daemonsets":  # what needs one on a node without it will say so
                 return sight.without
             # Our own tool is not there: that is no broken promise.
             raise NotInstalled(f"{error}\nLook at: kubectl -n {NAMESPACE} describe pods") from error
@@ -143,19 +143,19 @@ class Workload:
             return _Sight(len(pods), len(ready), int(found["spec"].get("replicas", 1)), no_image=_no_image(pods))
         machines = {node["metadata"]["name"]: is_ready(node) for node in cluster.list("nodes")}
         at_work = {pod["spec"]["nodeName"] for pod in ready}
-        # The pod of a machine that is off, unreachable or removed is counted for minutes, and never ready.
+        # The pod of a node that is off, unreachable or removed is counted for minutes, and never ready.
         lost = {*machines, *(pod["spec"].get("nodeName", "") for pod in there)} - {"", *filter(machines.get, machines)}
         wanted = int(status.get("desiredNumberScheduled", 0)) - len(lost)
         return _Sight(len(pods), len(at_work), wanted, sorted(machines.keys() - at_work), _no_image(pods))
 
     def _tell_refusal(self, cluster: Cluster) -> None:
-        """Raises NotInstalled with the API server's own words when it lets no pod be made."""
+        """Raises NotInstalled with the API server's message if it rejects the pods."""
         if words := why_refused(cluster, cluster.get(self.kind, self.name, NAMESPACE)):
             raise NotInstalled(f"The suite's {self.name} may not run in the namespace {NAMESPACE}: {words}")
 
 
 def why_refused(cluster: Cluster, owner: Json) -> str:
-    """The API server's own words when it lets a workload or Job of the suite make no pod; else empty."""
+    """The API server's message if it rejects the pods of a workload or Job; else empty."""
     conditions = owner.get("status", {}).get("conditions", [])
     told = [one for one in conditions if one["type"] == "ReplicaFailure" and one["status"] == "True"]
     # A DaemonSet or a Job has no such condition, only events.
@@ -166,7 +166,7 @@ def why_refused(cluster: Cluster, owner: Json) -> str:
 
 
 def _packed(packages: Sequence[str]) -> bytes:
-    """The Python files of installed packages as an archive from which Python imports; the same ones, the same bytes."""
+    """A reproducible zip archive of installed packages, for zipimport."""
     whole = io.BytesIO()
     with zipfile.ZipFile(whole, "w") as archive:
         for file in sorted(file for name in packages for file in importlib.metadata.files(name) or ()):
@@ -176,7 +176,7 @@ def _packed(packages: Sequence[str]) -> bytes:
 
 
 def _no_image(pods: Sequence[Json]) -> str:
-    """What a machine says that cannot get the image, when that is so for all pods."""
+    """The kubelet's message, if all pods fail to pull their image."""
     states = [one.get("state") or {} for pod in pods for one in pod["status"].get("containerStatuses") or []]
     told = [state["waiting"] for state in states if "Image" in state.get("waiting", {}).get("reason", "")]
     return str(told[0].get("message")) if told and len(told) == len(pods) else ""
@@ -199,7 +199,7 @@ def _digest(objects: Sequence[Json]) -> str:
 
 
 def _marked(objects: Sequence[Json], digest: str) -> Sequence[Json]:
-    """The objects with the digest on the workload and its pods, so that other code makes new pods."""
+    """Annotates the workload and its pod template with the digest, so that changed code causes a rollout."""
     workload = objects[-1]
     for metadata in (workload["metadata"], workload["spec"]["template"]["metadata"]):
         metadata.setdefault("annotations", {})[_DIGEST] = digest

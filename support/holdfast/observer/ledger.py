@@ -1,4 +1,4 @@
-"""What clients were told against what is stored: nothing lost, doubled, altered or unasked for."""
+"""Compares acknowledged writes with stored rows, to find lost, duplicated, altered and phantom writes."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class StoredRow:
 class LedgerVerdict:
     """The comparison of one ledger with one place where it is stored."""
 
-    place: str  # such as "the leader" or "jewelry-shop-db-2 after its return"
+    place: str  # such as "the leader" or "db-2 after its return"
     confirmed: int  # writes that clients were told are done
     confirmed_before: int  # of these, before the fault
     stored: int
@@ -93,7 +93,7 @@ def compare(
 
 
 class _Asked:
-    """What clients were told, kept small: a million writes of five facts each take 200 MB instead of 1700.
+    """The attempted writes, stored compactly: a million with five facts each take 200 MB instead of 1700.
 
     Checksums and facts are only ever compared, so 64 bits of each one's hash are kept; that two different texts have
     the same one happens once in 10^19 comparisons.
@@ -106,7 +106,7 @@ class _Asked:
         self._place: dict[tuple[str, ...], int] = {}
 
     def add(self, attempt: Attempt) -> None:
-        """One write that was asked for; one that is told again replaces the earlier telling."""
+        """Records an attempted write, replacing an earlier record of the same one."""
         code, facts = _CODES[attempt.outcome], attempt.facts
         names = tuple(facts) if code == _OK else ()
         place = self._place.get(names)
@@ -190,7 +190,7 @@ class _Layout:
 def row_of_sale(
     text: str, ledger: str, item: str, quantity: int, facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
-    """The stored write behind the note of a sale line, with what the line holds; None when it is of another ledger."""
+    """The write behind a row with a ledger ID, an item and a quantity; None if it is of another ledger."""
     parts = text.split(":")
     # As read_note says it, without an object for each of a million rows.
     if len(parts) != 5 or parts[1] != ledger or parts[0] != "lg" or not parts[3].isdigit():
@@ -216,7 +216,7 @@ def row_of_cache(key: str, value: str | None, ledger: str) -> StoredRow | None:
 
 
 def _proven(told: str, ledger: str, client: str, seq: int, *content: str) -> str:
-    """The checksum, or a word that equals none when the content is not what it was made for."""
+    """The checksum if it matches the content, else a text that equals no checksum."""
     return told if checksum(ledger, client, seq, *content) == told else f"content differs from {told}"
 
 

@@ -1,8 +1,7 @@
-"""Load from inside the cluster: vegeta in a Job of the suite's own, which tells its requests as a probe its attempts.
+"""Open-loop load from inside the cluster: vegeta in a Job, which logs each request as a probe attempt.
 
-Requests begin at a rate of their own, never in a closed loop. The Job ends by its own deadline and removes itself, also
-when the suite has died; its plan with the headers goes with it. What one pod cannot make is split over several, whose
-requests are judged together, one by one.
+The Job has a deadline and a TTL, so it goes away with its Secret even if the suite dies. A rate too high for one pod is
+split over several, whose requests are judged together.
 """
 
 from __future__ import annotations
@@ -30,11 +29,11 @@ _KEPT_S = 600  # seconds for which a finished Job stays readable before it remov
 # Seconds by which requests may begin late (99 %). The load is judged by how much of it was answered, not by the times
 # of its single requests (the observer's are), so it may be later than half a slot as long as demand comes evenly.
 _LATEST_S = 0.25
-_ANSWERED = 0.99  # share of the load that must be answered (contract: open-loop load with at least 99 % answered)
-_LOGGED = 35_000  # requests of one pod: a machine keeps 10 MiB of its log, and a line of it has up to 300 bytes
+_ANSWERED = 0.99  # share of the requests that must be answered
+_LOGGED = 35_000  # requests of one pod: a node keeps 10 MiB of its log, and a line of it has up to 300 bytes
 _TOGETHER = 0.75  # share of its peak in which all pods of a load must have made requests: each begins when it can
 _PARTS, _PROGRAM = "/opt/load", "/run/load"  # folders of a pod
-# A pod puts the program together, which is too large for one ConfigMap, and becomes it.
+# The vegeta binary is too large for one ConfigMap: the pod reassembles it and execs it.
 _START = f"""
 import os, zlib
 parts = sorted((name for name in os.listdir({_PARTS!r}) if name.isdigit()), key=int)
@@ -49,7 +48,7 @@ os.execv({_PROGRAM!r} + "/vegeta", ["vegeta"])
 
 @dataclass(frozen=True, slots=True)
 class Generator:
-    """The program that makes the load, as it lies in the suite's namespace."""
+    """The load generator as installed in the suite's namespace."""
 
     source: Source  # an image with Python, which puts it together
     machines: Mapping[str, str]  # labels of those on which it runs
@@ -58,7 +57,7 @@ class Generator:
 
 @dataclass(frozen=True, slots=True)
 class LoadPlan:
-    """What is asked, how often and for how long."""
+    """The target, rate and duration of a load."""
 
     url: str
     rate: int  # requests per second
@@ -81,7 +80,7 @@ class LoadPlan:
 
 @dataclass(frozen=True, slots=True)
 class LoadResult:
-    """What became of the load. Times of the attempts are seconds of the wall clock of the machine that carried it."""
+    """What became of the load. Times of the attempts are seconds of the wall clock of the node that carried it."""
 
     attempts: tuple[Attempt, ...]
     planned: int  # requests that the plan asked for
@@ -122,7 +121,7 @@ class LoadRun:
         self._rates = plan.shares(generator.source.load_per_pod)
 
     def start(self) -> None:
-        """Makes the Job, and the plan that its pod waits for: never one without an owner. Raises ApiError."""
+        """Creates the Job, then the Secret with its plan, which the Job owns. Raises ApiError."""
         job = self._cluster.create("jobs", self._job(), NAMESPACE)
         try:
             self._cluster.create("secrets", self._secret(job["metadata"]["uid"]), NAMESPACE)
@@ -152,7 +151,7 @@ class LoadRun:
         return LoadResult(tuple(one for own in found for one in own), self.plan.requests, max(0.0, 1 - apart))
 
     def remove(self) -> None:
-        """Ends it and takes it away with what belongs to it; harmless when it has removed itself."""
+        """Deletes the Job and its Secret. Idempotent."""
         self._cluster.delete("jobs", self.name, NAMESPACE)
         self._cluster.delete("secrets", self.name, NAMESPACE)
 

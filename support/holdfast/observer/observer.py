@@ -1,4 +1,4 @@
-"""The suite's side of the observer: installs it, asks questions through it, starts runs of probes."""
+"""The observer's client: installs the agents, runs queries through them, and starts probe runs."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from holdfast.profiles.observer import Source
 __all__ = ["HttpAnswer", "Observer", "ObserverError", "RedisAnswerError", "SqlAnswer"]
 
 _PORT = 8088
-_TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a machine busy with a failover
+_TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
 _LATELY_S = 1.0  # seconds for which an agent counts as ready: Kubernetes itself knows it no sooner
 _HERE = Path(__file__).parent
 _ROLE = "holdfast.dev/role=observer"
@@ -39,7 +39,7 @@ WORKLOAD = Workload(
 
 
 class RedisAnswerError(Exception):
-    """A cache server refused a command; `code` is the first word of its answer."""
+    """A Redis error reply; `code` is its first word."""
 
     @property
     def code(self) -> str:
@@ -52,7 +52,7 @@ class HttpAnswer:
     """An HTTP answer as seen from inside the cluster. Status 0: none came, `error` says why."""
 
     status: int
-    headers: Mapping[str, str]  # names in small letters
+    headers: Mapping[str, str]  # names in lower case
     text: str
     duration: float  # seconds
     error: str
@@ -77,21 +77,21 @@ class SqlAnswer:
 
 
 class Observer:
-    """The agents in one cluster. Thread-safe; nothing is repeated."""
+    """The agents in one cluster. Thread-safe; never retries."""
 
     def __init__(self, cluster: Cluster, run: str = "run") -> None:
         self._cluster, self._run = cluster, run
         self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
 
     def ensure(self, source: Source, within: float) -> Sequence[str]:
-        """Installs or updates the agents and waits until one is ready on every machine that is.
+        """Installs or updates the agents and waits until one is ready on every node that is.
 
-        Returns the machines without one. Raises NotInstalled, ApiError.
+        Returns the nodes without one. Raises NotInstalled, ApiError.
         """
         return WORKLOAD.ensure(self._cluster, source, within)
 
     def nodes(self) -> list[str]:
-        """Machines with a ready agent; those of the control plane, which no fault hits, come first."""
+        """Nodes with a ready agent; those of the control plane, which no fault hits, come first."""
         return self._in_order(self._pods())
 
     def ask_http(
@@ -104,12 +104,12 @@ class Observer:
         within: float = 5.0,
         node: str | None = None,
     ) -> HttpAnswer:
-        """One HTTP exchange from inside the cluster; whatever the other side does is an answer."""
+        """One HTTP request from inside the cluster; a network error is an answer with status 0."""
         question = {"kind": "http", "url": url, "method": method, "headers": dict(headers or {}), "json": json}
         return _http_answer(self._ask(question, within, node))
 
     def ask_http_often(self, base: str, calls: Sequence[Call], at_once: int, within: float = 5.0) -> list[HttpAnswer]:
-        """Several exchanges from one place, begun in this order, so many at the same time, `within` seconds each."""
+        """Several requests from one agent, in order, `at_once` concurrently, `within` seconds each."""
         questions = [
             {"kind": "http", "url": base + one.path, "method": one.method, "headers": one.headers, "json": one.body}
             for one in calls
@@ -171,7 +171,7 @@ class Observer:
         return list(told["answers"])
 
     def refusing(self, places: Collection[tuple[str, int]], within: float = 3.0) -> set[tuple[str, int]]:
-        """The addresses and ports, of these, where nobody listens. Who does not answer at all may only be protected."""
+        """The addresses that refuse a TCP connection. A timeout does not count: a NetworkPolicy may cause it."""
         asked = list(places)
         questions = [{"kind": "tcp", "host": host, "port": port} for host, port in asked]
         answers = self.ask_several(questions, len(asked), within) if asked else []
@@ -182,7 +182,7 @@ class Observer:
         return list(self._ask({"kind": "dns", "host": host}, within, node)["addresses"])
 
     def start(self, plan: ProbePlan, node: str | None = None) -> ProbeRun:
-        """Begins a run on the agent of a machine (None: one that no fault hits, if there is such). ObserverError."""
+        """Begins a run on the agent of a node (None: one that no fault hits, if there is such). ObserverError."""
         agent = self._agent(node)
         name = f"{self._run}-{secrets.token_hex(3)}"  # 6 digits: runs of one suite run never share a name
         agent.call("POST", "runs", plan.body(name), _TRAVEL_S)
@@ -192,7 +192,7 @@ class Observer:
         return self._agent(node).call("POST", "ask", {**question, "within": within}, within + _TRAVEL_S)
 
     def ask_several(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[dict[str, Any]]:
-        """The answers to questions in the agent's own form, so many asked at the same time, `within` seconds each."""
+        """Runs raw agent queries, `at_once` concurrently, `within` seconds each."""
         question = {"kind": "several", "questions": questions, "at_once": at_once, "within": within}
         rounds = math.ceil(len(questions) / at_once)
         # Such questions come in bursts, and looking for the agent costs as much as asking it.
@@ -204,7 +204,7 @@ class Observer:
         pods = self._pods()
         wanted = node or next(iter(self._in_order(pods)), "")
         if wanted not in pods:
-            raise ObserverError(f"no agent of the observer is ready on {wanted or 'any machine'}")
+            raise ObserverError(f"no agent of the observer is ready on {wanted or 'any node'}")
         return Agent(self._cluster, wanted, pods[wanted])
 
     def _in_order(self, machines: Collection[str]) -> list[str]:
@@ -212,11 +212,11 @@ class Observer:
 
     @cached_property
     def _control_plane(self) -> set[str]:
-        """Asked once: a run puts thousands of questions, and the API server shares its processors with the system."""
+        """Cached: a run makes thousands of queries, and the API server shares CPUs with the system under test."""
         return {node["metadata"]["name"] for node in self._cluster.list("nodes", labels=_CONTROL_PLANE)}
 
     def _pods(self) -> dict[str, str]:
-        """Name of the ready agent's pod by machine."""
+        """Name of the ready agent's pod by node."""
         try:
             pods = self._cluster.list("pods", NAMESPACE, labels=_ROLE)
         except ApiError as error:

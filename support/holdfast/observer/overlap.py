@@ -1,4 +1,4 @@
-"""Whether two database members ever confirmed writes at the same time, from what they told with each confirmation."""
+"""Split-brain detection: whether two database members acknowledged writes at the same time."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class Seen:
 
 @dataclass(frozen=True, slots=True)
 class Term:
-    """One member leading on one timeline, as its confirmations show. Seconds on the suite's clock."""
+    """One member as primary on one timeline, as its acknowledgements show. Seconds on the suite's clock."""
 
     member: str
     timeline: int
@@ -69,11 +69,11 @@ def overlaps(found: Sequence[Term]) -> list[Overlap]:
 
 
 def judge_overlap(found: Sequence[Term], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
-    """Kept when no two members can have confirmed at the same time, broken when two certainly have.
+    """Kept if no two members can have acknowledged writes at the same time, broken if two certainly have.
 
-    Where clocks leave it open, what is stored decides: a member that begins a timeline takes in nothing of others from
-    then on. So when `nothing_lost` (asked only then) says that whoever leads now has every confirmed write, all those
-    of the former member were stored before the later one could confirm its first.
+    If clock uncertainty leaves it open, the data decides: a member that starts a timeline replicates nothing from
+    others afterwards. So if `nothing_lost` (called only then) finds every acknowledged write on the current primary,
+    the former primary's writes all came before the new one's first.
     """
     if not found:
         return Verdict("unknown", "no confirmation names the member that gave it")

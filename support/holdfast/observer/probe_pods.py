@@ -1,6 +1,6 @@
-"""Pods of the suite that try to get where they must not, in namespaces of the suite or of the system under test.
+"""Probe pods that test NetworkPolicies, in the suite's namespaces or the system's.
 
-All that is made for them belongs to one namespace of theirs, wherever it lies: Kubernetes removes it with that one.
+Everything created for them is owned by one temporary namespace, so Kubernetes garbage-collects it with that.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from holdfast.observer.install import NAMESPACE, RESTRICTED, RESTRICTED_POD
 from holdfast.profiles.observer import Source
 
 _READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
-LIFE_S = 600  # seconds after which a stranger ends by itself; no scenario needs one for half as long
+LIFE_S = 600  # lifetime of a probe pod; no scenario needs half as long
 _MARK = "holdfast.dev/stranger"
 ECHO_PORT = 8088
 CleanUp = Callable[[str, Callable[[], None]], None]
@@ -30,14 +30,14 @@ CleanUp = Callable[[str, Callable[[], None]], None]
 class ProbePod:
     """One pod of the suite."""
 
-    title: str  # who it is, for the reader
+    title: str  # its name in messages
     namespace: str
     name: str
 
 
 @dataclass(slots=True)
 class ProbePods:
-    """Makes such pods; everything is removed again through `clean_up`."""
+    """Creates probe pods, and registers their removal with `clean_up`."""
 
     cluster: Cluster
     run: str
@@ -47,7 +47,7 @@ class ProbePods:
     _owner: Json = field(default_factory=dict)  # their namespace, once it is made
 
     def namespace(self) -> str:
-        """Their own namespace, which is made when it is first asked for."""
+        """The temporary namespace, created on first use."""
         name = f"holdfast-strangers-{self._mark}"
         if not self._owner:
             self.clean_up("remove the strangers' namespace", lambda: self.cluster.delete("namespaces", name))
@@ -72,11 +72,11 @@ class ProbePods:
         return ProbePod(title, namespace, name)
 
     def add_free(self, title: str, namespace: str, word: str) -> ProbePod:
-        """As `add`, with a policy that permits it to send anywhere; its only label is the one that policy needs."""
+        """As `add`, with a NetworkPolicy that allows all egress; its only label is the one that policy selects."""
         return self._add_with_policy(title, namespace, word, {"policyTypes": ["Egress"], "egress": [{}]})
 
     def add_fenced(self, title: str, namespace: str, word: str) -> ProbePod:
-        """As `add`, with a policy that lets nobody in."""
+        """As `add`, with a NetworkPolicy that denies all ingress."""
         return self._add_with_policy(title, namespace, word, {"policyTypes": ["Ingress"]})
 
     def _add_with_policy(self, title: str, namespace: str, word: str, rules: Json) -> ProbePod:
@@ -102,7 +102,7 @@ class ProbePods:
         return {one.name: str(self._body(one)["status"]["podIP"]) for one in strangers}
 
     def _needs_copy(self, namespace: str) -> bool:
-        """Of the pull secret: a pod can use the Secrets of its own namespace only."""
+        """Whether the pull secret must be copied: a pod can use only Secrets of its own namespace."""
         return bool(self.source.pull_secret) and namespace != NAMESPACE
 
     def _source_in(self, namespace: str, name: str) -> Source:
@@ -119,9 +119,9 @@ class ProbePods:
 
 
 def remove_left(cluster: Cluster, older_than: float = LIFE_S) -> list[str]:
-    """Removes the strangers that killed runs have left, if they were made so many seconds ago; a sentence for each.
+    """Deletes probe namespaces that killed runs left, if old enough; returns a line for each.
 
-    Nothing under an account that may not look for them: it cannot have made any.
+    Does nothing if the account may not list namespaces: it cannot have created any.
     """
     try:
         found = [one["metadata"] for one in cluster.list("namespaces", labels=f"{_MARK}=home")]

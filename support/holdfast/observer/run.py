@@ -1,4 +1,4 @@
-"""One run of probes as the suite sees it: marks, attempts as they come, and waiting for confirmed writes."""
+"""The client side of one probe run: marks, attempts, and waiting for acknowledged writes."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.clock import ClockReading
 
 _MOST_PIECES = 200  # of 1 MB each: more lines than any run can write
-_READ_S = 3.0  # seconds for one piece: reading is repeated anyway, and a machine that was cut off must not hold it up
+_READ_S = 3.0  # seconds for one piece: reading is repeated anyway, and a node that was cut off must not hold it up
 
 
 class ObserverError(Exception):
@@ -37,7 +37,7 @@ class AgentLine(Protocol):
 class ProbeRun:
     """A run under way in the cluster. It goes on when the suite dies, and ends by its own deadline.
 
-    Times are seconds on the monotonic clock of the agent's machine; `to_suite_time` makes runs on two machines
+    Times are seconds on the monotonic clock of the agent's node; `to_suite_time` makes runs on two nodes
     comparable, right to within `clock.uncertainty` seconds.
     """
 
@@ -49,7 +49,7 @@ class ProbeRun:
 
     @property
     def node(self) -> str:
-        """The machine on which the agent runs."""
+        """The node on which the agent runs."""
         return self._agent.node
 
     @property
@@ -82,7 +82,7 @@ class ProbeRun:
         return self._journal
 
     def attempts(self, probe: str = "") -> list[Attempt]:
-        """All attempts so far, or those of one probe, read anew. Raises ObserverError."""
+        """All attempts so far, or those of one probe, read again. Raises ObserverError."""
         return self.read().attempts(probe)
 
     def confirmed(self, probe: str = "", since: float = float("-inf")) -> int:
@@ -119,7 +119,7 @@ class ProbeRun:
         def look(_: Deadline) -> Any:
             return observe()
 
-        # While its machine is cut off the agent cannot be reached; it goes on, and is read when it can be.
+        # While its node is cut off the agent cannot be reached; it goes on, and is read when it can be.
         try:
             return eventually(look, matcher, within, reason, retrying=(ObserverError,), clock=self._suite_clock)
         except Broken as error:

@@ -1,4 +1,4 @@
-"""From bounds to a verdict: kept, broken, or one of three ways of not knowing, none of which is ever green."""
+"""Turns outage bounds into a verdict: kept, broken, inconclusive, unknown or invalid. Only kept passes."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from holdfast.observer.downtime import Downtime, Moment, back_since, downtime, l
 
 Kind = Literal["kept", "broken", "inconclusive", "unknown", "invalid"]
 
-NEEDED = 200  # confirmed writes before the fault, and after it, without which nothing is said (contract section 15)
+NEEDED = 200  # acknowledged writes needed for a verdict, both before and after the fault
 _LATE_SHARE = 0.5  # of a slot: an observer that is later than this (99 %) has not kept its own plan
-# Slots: an observer that is as late as this (99 %) has made another demand than the one it is to report of.
+# Slots: with a p99 lateness above this, the observer did not generate the planned load.
 _USELESS_SLOTS = 10
 _PERCENTILE = 0.95
 _SHOWN = 3  # different errors; more of them show nothing new
@@ -45,7 +45,7 @@ class Evidence:
     slot: float  # seconds between two attempts of the quickest probe
     interrupted: str = ""  # why the observer did not come to the end of its plan, empty when it did
     failed_before: int = 0
-    told_before: Sequence[str] = ()  # what these were told
+    told_before: Sequence[str] = ()  # the errors of those attempts
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ def measure(
 
 
 def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
-    """What those were told whose attempts had failed before the fault; the first three kinds show the pattern."""
+    """The first three distinct errors of attempts that failed before the fault."""
     found = {one.error for one in attempts if not one.ok and one.outcome != "open" and one.end < fault}
     return sorted(found - {""})[:_SHOWN]
 
@@ -144,7 +144,7 @@ def _lateness_doubt(bounds: Downtime, limit: float, evidence: Evidence) -> Verdi
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """What customers got in a window: for promises of the kind "without a single failure"."""
+    """Errors and latencies in a time window, for promises such as "without a single failure"."""
 
     attempts: int
     failed: int  # all that were not confirmed
@@ -162,7 +162,7 @@ class Service:
 
 
 def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
-    """Figures of the attempts that began in a window and are settled."""
+    """Statistics of the finished attempts that began in a window."""
     inside = [one for one in attempts if since <= one.start <= until and one.outcome != "open"]
     lengths = sorted(one.seconds for one in inside if one.ok)
     failed = [one for one in inside if not one.ok]

@@ -1,1 +1,1 @@
-"""The embedded platform: a real Kubernetes on a bare Debian machine, nodes as podman containers set up by kubeadm."""
+"""The embedded provider: Kubernetes on a bare Debian host, with podman containers as nodes, set up by kubeadm."""

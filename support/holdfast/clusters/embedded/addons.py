@@ -28,7 +28,7 @@ def manifests(route: Route, own: Sequence[str], control_plane: str = "") -> str:
     text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in own)
     text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # other code makes new pods
     code = [code_of(agent) for agent in AGENTS if f"{agent}.yaml" in own]
-    # The code comes first: a pod that is made anew must find the new one.
+    # The code comes first: a pod that is made again must find the new one.
     return "\n---\n".join([yaml.safe_dump_all(code), text, yaml.safe_dump_all(route.entrance(control_plane))])
 
 

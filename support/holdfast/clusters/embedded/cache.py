@@ -1,4 +1,4 @@
-"""Build results by the content that made them: built once, complete or not there at all."""
+"""A content-addressed cache of build results, written atomically."""
 
 from __future__ import annotations
 

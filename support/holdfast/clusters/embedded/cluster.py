@@ -1,4 +1,4 @@
-"""Makes the machines a Kubernetes cluster: kubeadm on the first, join on the others, then the add-ons."""
+"""Bootstraps Kubernetes in the node containers: kubeadm init on the first, kubeadm join on the others, then add-ons."""
 
 from __future__ import annotations
 
@@ -24,15 +24,15 @@ from holdfast.clusters.embedded.nodes import NodeContainers
 from holdfast.clusters.embedded.routes import Route
 from holdfast.clusters.freshness import condition
 
-# Seconds for things that take one to ten on two free cores; ten times that on a busy machine.
+# Seconds for things that take one to ten on two free cores; ten times that on a busy host.
 SOON = 100.0
-# Times that an image is imported when its layers vanish meanwhile: what clears away has come to an end by then.
+# Import attempts per image, in case containerd garbage-collects its layers meanwhile.
 _IMPORTS = 3
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """The cluster on the machines. Every method can be called again after an interruption."""
+    """The cluster on the nodes. Every method can be called again after an interruption."""
 
     machines: NodeContainers
 
@@ -41,7 +41,7 @@ class Cluster:
         return self.machines.nodes[0]
 
     def kubectl(self, *args: str, stdin: str | None = None, within: float = SOON, check: bool = True) -> str:
-        """Run kubectl on this machine with the cluster's kubeconfig."""
+        """Run kubectl on this host with the cluster's kubeconfig."""
         command = ["kubectl", "--kubeconfig", str(self.machines.folders.kubeconfig), *args]
         done = subprocess.run(
             command,
@@ -117,7 +117,7 @@ class Cluster:
             SYSTEM_CLOCK.sleep(0.1)  # seconds; containerd needs about one to start
 
     def init(self, route: Route) -> None:
-        """Set up the control plane on the first machine, unless it is there."""
+        """Runs kubeadm init on the first node, unless that is done."""
         if not self._joined(self.first):
             settings = list(
                 yaml.safe_load_all(kubeadm.init_settings(self.first, self._token(), route.kubernetes, route.etcd))
@@ -148,11 +148,11 @@ class Cluster:
         return path.read_text()
 
     def _proxy(self, node: Node) -> None:
-        """Let kube-proxy start on a machine; it goes to the API with the kubelet's certificate (see rights.yaml)."""
+        """Configures kube-proxy on a node; it authenticates with the kubelet's certificate (see rights.yaml)."""
         self._write(node, "kube-proxy.yaml", kubeadm.proxy_settings())
 
     def join(self) -> None:
-        """Add the other machines, all at once."""
+        """Add the other nodes, all at once."""
         others = [node for node in self.machines.nodes[1:] if not self._joined(node)]
         if others:
             key = self._in(
@@ -177,7 +177,7 @@ class Cluster:
         self._proxy(node)
 
     def grant(self) -> None:
-        """Give the machines their rights; before the add-ons, which reach the API through kube-proxy."""
+        """Applies the nodes' RBAC; before the add-ons, which reach the API server through kube-proxy."""
         self.kubectl("apply", "--server-side", "-f", str(HERE / "manifests" / "rights.yaml"))
 
     def add_ons(self, route: Route, own: Sequence[str]) -> None:
@@ -186,7 +186,7 @@ class Cluster:
         self.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=text)
 
     def wait_for_metrics(self) -> None:
-        """Until metrics-server has scraped twice, and every autoscaler that is not at rest has read it once.
+        """Waits until metrics-server has scraped twice, and every active HPA has read metrics once.
 
         An autoscaler that stays without metrics is for the scenarios to judge.
         """
@@ -224,9 +224,9 @@ class Cluster:
             SYSTEM_CLOCK.sleep(0.2)  # seconds between two looks
 
     def wait_until_ready(self, since: float = 0.0) -> None:
-        """Wait until all machines and add-ons are ready; refuses naming what is not.
+        """Wait until all nodes and add-ons are ready; refuses naming what is not.
 
-        `since` (seconds of the wall clock) is when the machines were started: what the API remembers from before a
+        `since` (seconds of the wall clock) is when the nodes were started: what the API remembers from before a
         power cut does not count.
         """
         within = patiently(3 * SOON)
@@ -243,7 +243,7 @@ class Cluster:
         )
 
     def not_ready(self, since: float = 0.0) -> list[str]:
-        """Machines and add-ons that are not ready, by name."""
+        """Nodes and add-ons that are not ready, by name."""
         try:
             listed = self.kubectl(
                 "get", "nodes,pods,deployments,daemonsets", "-A", "-o", "json", f"--request-timeout={patiently(5):.1f}s"

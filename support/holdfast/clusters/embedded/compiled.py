@@ -21,7 +21,7 @@ _SCRATCH = 'FROM scratch\nENV PATH="/usr/local/bin:/usr/bin:/bin"\n'  # for a st
 
 @dataclass(frozen=True)
 class Compiled:
-    """See holdfast.clusters.embedded.routes.Route."""
+    """The Route that builds from source."""
 
     folders: Folders
     name: ClassVar[str] = "compiled"

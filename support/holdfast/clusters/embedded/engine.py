@@ -1,4 +1,4 @@
-"""The embedded cluster's machines as the faults of machines see them."""
+"""The `node_faults.Engine` for the embedded cluster's podman containers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from holdfast.clusters.embedded.nodes import NodeContainers
 
 @dataclass(frozen=True)
 class PodmanEngine:
-    """See holdfast.clusters.node_faults.Engine."""
 
     machines: NodeContainers
     platform: str = "embedded"

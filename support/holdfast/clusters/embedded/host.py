@@ -1,4 +1,4 @@
-"""What the embedded platform needs of the machine it runs on, and how it gets it."""
+"""What the embedded provider needs from its host, and how it installs that."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _FOR_MMDEBSTRAP = ("mmdebstrap", "debian-archive-keyring")
 # cache only the nodes' disks are new.
 DISK_COLD_GIB = 12
 DISK_WARM_GIB = 5
-MEMORY_GIB = 5  # an idle cluster with the jewelry-shop uses about 4
+MEMORY_GIB = 5  # an idle cluster with the largest example uses about 4
 
 
 def _there(program: str) -> bool:
@@ -91,7 +91,7 @@ def _install(missing: Sequence[str], steps: Steps, *, update: bool) -> None:
         return
     if not shutil.which("apt-get"):
         raise Refusal(
-            f"Programs are missing and this machine has no apt-get: {', '.join(missing)}.",
+            f"Programs are missing and this host has no apt-get: {', '.join(missing)}.",
             "Install them by hand, or test a cluster of yours: HOLDFAST_CONTEXT names it.",
             ExitCode.BUILD_FAILED,
         )
@@ -111,13 +111,13 @@ def _install(missing: Sequence[str], steps: Steps, *, update: bool) -> None:
 
 @contextmanager
 def only_one(steps: Steps) -> Iterator[None]:
-    """Hold the machine's lock for commands that change the cluster; a second one waits for the first."""
+    """Holds the host-wide lock for commands that change the cluster; a second command waits."""
     with alone(RUN_DIR / "lock", met=lambda holder: steps.say(f"{holder} is at work; waiting for it")):
         yield
 
 
 def ulimits() -> list[str]:
-    """Limits for containers: 20000 open files and processes, never above the machine's own hard limits.
+    """ulimits for containers: 20000 open files and processes, capped at the host's hard limits.
 
     Raising a hard limit needs CAP_SYS_RESOURCE, which may be missing even for root.
     """
@@ -132,17 +132,17 @@ def ulimits() -> list[str]:
 
 
 def cgroup_version() -> int:
-    """2 where the unified hierarchy is mounted at /sys/fs/cgroup, else 1 (also for hybrid machines)."""
+    """2 if the unified hierarchy is mounted at /sys/fs/cgroup, else 1 (also in hybrid mode)."""
     return 2 if Path("/sys/fs/cgroup/cgroup.controllers").exists() else 1
 
 
 def memory_gib() -> float:
-    """Memory of the machine in GiB."""
+    """The host's memory in GiB."""
     return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
 
 
 def needs(folders: Folders) -> list[Need]:
-    """What `holdfast doctor` says of this machine."""
+    """What `holdfast doctor` says of this host."""
     missing = missing_packages()
     root = os.geteuid() == 0
     free = min(free_gib(folders.cache), free_gib(folders.state))

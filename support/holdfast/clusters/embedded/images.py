@@ -21,7 +21,7 @@ from holdfast.clusters.embedded.nodes import unmount_below
 from holdfast.clusters.embedded.podman import Podman
 
 DEBIAN = "bookworm"
-# Man pages, documentation and translations are a third of a small system and nobody reads them in a container.
+# Man pages, documentation and translations are a third of a small system, and useless in a container.
 SLIM = [f"--dpkgopt=path-exclude=/usr/share/{folder}/*" for folder in ("man", "doc", "locale", "info", "lintian")]
 BASE_PACKAGES = (
     "bash",
@@ -49,7 +49,7 @@ class Recipe:
     """One image: its names, a Containerfile, and what the build context has beside it.
 
     `files` maps a name in the context to a file or folder; `requirements` is installed into `packages/` of the context
-    on this machine, so that no package server is needed inside the build; `program` is built and copied under its name.
+    on this host, so that no package server is needed inside the build; `program` is built and copied under its name.
     `base` is the image that the Containerfile begins with, where that is one of ours.
     """
 

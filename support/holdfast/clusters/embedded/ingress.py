@@ -1,4 +1,4 @@
-"""The entrance: Contour's stock manifests, changed only where this platform needs it otherwise."""
+"""The Ingress controller of the compiled route: Contour's stock manifests, with a few changes."""
 
 from __future__ import annotations
 
@@ -11,9 +11,7 @@ import yaml
 from holdfast.clusters.embedded import programs
 from holdfast.clusters.embedded.layout import Folders
 
-# Seconds between two looks whether Contour and Envoy are ready (stock: 10 and 4, the first after 15): after a power cut
-# everybody waits for them.
-# A line for each answer is written by the shop's front already; the entrance tells of what it could not serve (5xx).
+# Envoy logs only 5xx responses: applications write their own access logs.
 _LOGGED = "\naccesslog-level: critical\n"
 _LOOKED_AT = {"initialDelaySeconds": 0, "periodSeconds": 1}
 # Ingress classes, the default one first. The second proves that no check depends on the name of a class.
@@ -26,7 +24,7 @@ def stock(folders: Folders) -> Path:
 
 
 def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, Any]]:
-    """All objects of the entrance; `control_plane` is the address of its machine where Contour shall be beside it."""
+    """All of Contour's objects; with `control_plane`, that node's address, Contour is pinned to it."""
     for path in sorted(stock(folders).glob("0*.yaml")):
         for document in yaml.safe_load_all(path.read_text()):
             if document:
@@ -43,9 +41,9 @@ def manifests(folders: Folders, control_plane: str = "") -> Iterator[dict[str, A
 
 
 def adapted(document: dict[str, Any]) -> dict[str, Any]:
-    """One stock object as a machine without a registry and a load balancer needs it."""
+    """A stock object, adapted to a cluster without a registry or a load balancer."""
     if document["kind"] == "Service":
-        # No load balancer here; Envoy listens on ports 80 and 443 of every machine.
+        # No load balancer here; Envoy listens on ports 80 and 443 of every node.
         document["spec"].pop("externalTrafficPolicy", None)
         document["spec"]["type"] = "ClusterIP"
     if document["kind"] == "ConfigMap" and "contour.yaml" in document.get("data", {}):
@@ -69,12 +67,11 @@ def adapted(document: dict[str, Any]) -> dict[str, Any]:
 
 
 def beside(address: str, document: dict[str, Any]) -> dict[str, Any]:
-    """Has Contour on the control plane's machine, which no fault of a single machine hits, at that machine's address.
+    """Pins Contour to the control plane node, which no single-node fault hits, and points Envoy at its address.
 
-    Spread as the stock manifest wishes, two would sooner or later be on one machine (nobody moves them back), and with
-    it Envoy would lose who tells it that the instances there are gone: sales were away for 63 s instead of 24. A name
-    or a Service is found only some time after a power cut, and whoever has asked in vain asks ever more rarely: the
-    entrance was back after 58 s instead of 25.
+    With the stock spreading both replicas end up on one node sooner or later, and losing it stops Envoy's endpoint
+    updates: an outage of 63 s instead of 24. DNS and Services come up late after a power cut, and Envoy backs off
+    meanwhile: 58 s instead of 25.
     """
     template = document.get("spec", {}).get("template")
     if not template or "spec" not in template:

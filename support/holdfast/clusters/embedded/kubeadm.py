@@ -13,17 +13,17 @@ from holdfast.clusters.embedded.layout import API_PORT, DNS_SERVICE, POD_RANGE, 
 Document = dict[str, Any]
 
 SOCKET = "unix:///run/containerd/containerd.sock"
-# Seconds without a sign of life after which a machine counts as not ready (stock: 50; measured here: noticed after 21).
+# Seconds without a heartbeat after which a node counts as not ready (stock: 50; measured here: noticed after 21).
 NOT_READY_AFTER_S = 16
-# Seconds that pods stay bound to a machine that is not ready (stock: 300), short so that a run can watch the move.
+# Seconds that pods stay bound to a node that is not ready (stock: 300), short so that a run can watch the move.
 EVICT_AFTER_S = 30
-# Millicores that the parts beside the control plane ask for: with an even share for each machine this one was full when
-# another was lost, and an instance that had to come to it found no room.
+# Millicores that the control plane's own pods request. With equal shares that node had no room for the pods of a lost
+# one.
 _CONTROL_PLANE_M = 220
-# Times that each processor is offered. Systems that are awake together ask for their shares while one at most is busy:
-# offered once, two systems left no room for the observer on two cores.
+# CPU overcommit factor. All running systems request CPU while at most one is busy: without it, two systems left no room
+# for the observer on two cores.
 _OVERCOMMIT = 2
-# Where the API server finds its audit policy, and the folder of its log: on the machine's disk that holds all logs.
+# Where the API server finds its audit policy, and the folder of its log: on the node's disk that holds all logs.
 _AUDIT_POLICY = "/opt/holdfast/audit.yaml"
 _AUDIT_FOLDER = "/var/log/kubernetes"
 _AUDIT_LOG = f"{_AUDIT_FOLDER}/audit.log"
@@ -39,13 +39,13 @@ def _registration(node: Node) -> Document:
         "name": node.name,
         "criSocket": SOCKET,
         "imagePullPolicy": "Never",
-        "taints": [],  # the control plane carries pods too: on three machines there is nowhere else to go
+        "taints": [],  # the control plane carries pods too: on three nodes there is nowhere else to go
         "kubeletExtraArgs": _arguments(node_ip=node.address),
     }
 
 
 def init_settings(node: Node, token: str, kubernetes: str, etcd: str) -> str:
-    """Configuration of `kubeadm init` for the first machine, with the image tags of Kubernetes and etcd."""
+    """Configuration of `kubeadm init` for the first node, with the image tags of Kubernetes and etcd."""
     init = {
         "apiVersion": "kubeadm.k8s.io/v1beta4",
         "kind": "InitConfiguration",
@@ -53,7 +53,7 @@ def init_settings(node: Node, token: str, kubernetes: str, etcd: str) -> str:
         "bootstrapTokens": [
             {
                 "token": token,
-                "ttl": "0s",  # machines may be added at any time; the token only opens a cluster without a way in
+                "ttl": "0s",  # nodes may be added at any time; the token only opens a cluster without a way in
                 "groups": ["system:bootstrappers:kubeadm:default-node-token"],
                 "usages": ["signing", "authentication"],
             }
@@ -87,9 +87,9 @@ def init_settings(node: Node, token: str, kubernetes: str, etcd: str) -> str:
             ],
         },
         # The disk is the host's, where any other program may hold up a write for a second: what is written is in the
-        # memory of the host, which outlives every machine (see node/volume.sh).
+        # memory of the host, which outlives every node (see node/volume.sh).
         "etcd": {"local": {"imageTag": etcd, "extraArgs": _arguments(unsafe_no_fsync="true")}},
-        # There is one of each. An election would only end them on busy processors, and delay them after a power cut.
+        # There is one replica of each. Leader election would only kill them under CPU pressure, and slow a restart.
         "controllerManager": {
             "extraArgs": _arguments(node_monitor_grace_period=f"{NOT_READY_AFTER_S}s", leader_elect="false")
         },
@@ -99,7 +99,7 @@ def init_settings(node: Node, token: str, kubernetes: str, etcd: str) -> str:
 
 
 def _reserved(nodes: int, own: int = 0) -> dict[str, str]:
-    """What a machine does not offer, so that all together offer the memory of the host; `own` in millicores."""
+    """A node's systemReserved, so that all nodes together offer the host's memory; `own` in millicores."""
     cores = (os.cpu_count() or 1) * 1000  # a core has 1000 millicores
     memory = int(host.memory_gib() * 1024)
     share = min(cores, (cores * _OVERCOMMIT - _CONTROL_PLANE_M) // nodes + own)
@@ -107,12 +107,12 @@ def _reserved(nodes: int, own: int = 0) -> dict[str, str]:
 
 
 def kubelet_patch(nodes: int) -> Document:
-    """What the control plane's machine offers beyond the share of every machine: what its own parts ask for."""
+    """The control plane node's systemReserved, which leaves room for its own pods."""
     return {"systemReserved": _reserved(nodes, _CONTROL_PLANE_M)}
 
 
 def kubelet_settings(nodes: int = 1) -> Document:
-    """Configuration of every kubelet; each machine offers its share of the host."""
+    """Configuration of every kubelet; each node offers its share of the host."""
     reserved = _reserved(nodes)
     return {
         "apiVersion": "kubelet.config.k8s.io/v1beta1",
@@ -135,8 +135,8 @@ def kubelet_settings(nodes: int = 1) -> Document:
         "nodeStatusUpdateFrequency": "4s",  # a change is told as quickly
         "nodeStatusReportFrequency": "5m",  # stock, but only as long as the line above is not given
         "systemReserved": reserved,
-        # A container that was killed comes back after 5 s at most, however often (stock: 10 s, doubling to 5 min): the
-        # tests kill on purpose, and a back-off earned by an earlier run would be measured as the shop's slowness.
+        # Restart back-off of at most 5 s (stock: 10 s, doubling to 5 min): scenarios kill containers on purpose, and a
+        # back-off from an earlier run would be measured as slow recovery.
         "crashLoopBackOff": {"maxContainerRestartPeriod": "5s"},
         "featureGates": {"KubeletCrashLoopBackOffMax": True},  # off by default before 1.35
         "serializeImagePulls": False,
@@ -150,7 +150,7 @@ def kubelet_settings(nodes: int = 1) -> Document:
 
 
 def join_settings(node: Node, first: Node, token: str, ca_hash: str) -> str:
-    """Configuration of `kubeadm join` for a further machine."""
+    """Configuration of `kubeadm join` for a further node."""
     return yaml.safe_dump(
         {
             "apiVersion": "kubeadm.k8s.io/v1beta4",

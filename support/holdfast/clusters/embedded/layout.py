@@ -19,14 +19,14 @@ API_PORT = 6443  # kubeadm's default
 CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")  # run from images
 NODE_PROGRAMS = ("kubeadm", "kubectl", "kubelet", "kube-proxy")  # mounted into every node, see node/init.sh
 
-# One machine has room for one embedded cluster: its address range and bridge are fixed.
+# A host has room for one embedded cluster: its address range and bridge are fixed.
 RUN_DIR = Path("/run/holdfast")
 HERE = Path(__file__).resolve().parent
 
 
 @dataclass(frozen=True)
 class Node:
-    """A machine of the cluster, by its number from 1; number 1 is the control plane."""
+    """A node of the cluster, by its number from 1; number 1 is the control plane."""
 
     number: int
 
@@ -82,5 +82,5 @@ class Folders:
         return self.node(Node(1)) / "log" / "kubernetes" / "audit.log"
 
     def node(self, node: Node) -> Path:
-        """What a machine keeps when it loses power: its disks."""
+        """A node's disks, which survive a power-off."""
         return self.state / "nodes" / node.name

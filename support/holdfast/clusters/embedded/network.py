@@ -1,4 +1,4 @@
-"""The cluster's own network: a bridge without a way out, and a black hole for everything that would leak."""
+"""The cluster's network: a bridge without a gateway, and a blackhole route against leaks."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ BLACKHOLE_METRIC = "4294967295"
 
 
 def refuse_if_taken() -> None:
-    """Refuse when somebody else's interface or route uses the cluster's addresses."""
+    """Raises Refusal if another interface uses the cluster's address range."""
     for link in json.loads(run(["ip", "-json", "address"]).stdout or "[]"):
         taken = [a["local"] for a in link.get("addr_info", []) if a.get("local", "").startswith(("198.18.", "198.19."))]
         if taken and link["ifname"] != BRIDGE:
             raise Refusal(
-                f"Another network of this machine uses the cluster's addresses: {link['ifname']} has {taken[0]}.",
-                f"Remove that interface (holdfast needs {TEST_RANGE} for itself), or use another machine.",
+                f"Another network of this host uses the cluster's addresses: {link['ifname']} has {taken[0]}.",
+                f"Remove that interface (holdfast needs {TEST_RANGE} for itself), or use another host.",
                 ExitCode.IN_THE_WAY,
             )
 
@@ -42,27 +42,27 @@ def up() -> None:
 
 
 def is_attached(node: Node, pid: int) -> bool:
-    """Whether a node has its card with its address, which comes last."""
+    """Whether a node has its interface and address, which is set last."""
     shown = run(["nsenter", "-t", str(pid), "-n", "ip", "-json", "address", "show", "eth0"], check=False).stdout
     return any(one.get("local") == node.address for card in json.loads(shown or "[]") for one in card["addr_info"])
 
 
 def attach(node: Node, pid: int) -> None:
-    """Give a started node its network card: one end on the bridge, the other as eth0 inside, with its fixed address."""
+    """Connects a started node to the bridge with a veth pair, as eth0 with its fixed address."""
     outside = f"hf-{node.number}"
-    run(["ip", "link", "delete", outside], check=False)  # a card of a node that was killed a moment ago
+    run(["ip", "link", "delete", outside], check=False)  # left by a node that was just killed
     run(["ip", "link", "add", outside, "master", BRIDGE, "type", "veth", "peer", "name", "eth0", "netns", str(pid)])
     run(["ip", "link", "set", outside, "up"])
     inside = ["nsenter", "-t", str(pid), "-n", "ip"]
-    # In this order: the machine adds its routes as soon as it sees the address, and a card that is down takes none.
+    # In this order: the node adds routes as soon as it sees the address, and an interface that is down takes none.
     run([*inside, "link", "set", "eth0", "up"])
     run([*inside, "address", "add", f"{node.address}/24", "dev", "eth0"])
 
 
 def down() -> None:
-    """Remove cards, bridge and black hole; what is not there is no error.
+    """Removes the veths, the bridge and the blackhole route, where they exist.
 
-    The kernel takes a card away with its node, but only some time after the node's last process has ended.
+    The kernel deletes a node's veth only some time after the node's last process has exited.
     """
     for card in json.loads(run(["ip", "-json", "link", "show", "master", BRIDGE], check=False).stdout or "[]"):
         run(["ip", "link", "delete", card["ifname"]], check=False)

@@ -1,4 +1,4 @@
-"""The machines of the embedded cluster: podman containers whose disks are folders of the state."""
+"""The nodes of the embedded cluster: podman containers whose disks are folders of the state."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from holdfast.clusters.embedded import network
 from holdfast.clusters.embedded.layout import HERE, RUN_DIR, Folders, Node
 from holdfast.clusters.embedded.podman import Container, Podman
 
-# What a machine keeps without power: everything that Kubernetes writes. The rest of its root comes fresh at each start.
+# What a node keeps without power: everything that Kubernetes writes. The rest of its root comes fresh at each start.
 DISKS = {
     "containerd": "/var/lib/containerd",
     "kubelet": "/var/lib/kubelet",
@@ -25,12 +25,12 @@ DISKS = {
     "volumes": "/opt/local-path-provisioner",
     "log": "/var/log",
 }
-# The control group of all machines, and its share of the processors against everything else of the host: twenty times
-# that of a program in the root group, in the units of version 1 (stock 1024) and version 2 (stock 100).
+# The cgroup of all nodes, and its CPU weight against the rest of the host: twenty times the default, for cgroup v1
+# (1024) and v2 (100).
 GROUP = "holdfast"
 WEIGHTS = {f"cpu/{GROUP}/cpu.shares": 20 * 1024, f"{GROUP}/cpu.weight": 20 * 100}
-# Among the machines. The first does twice the work of another (measured over a whole run): with an equal share an
-# instance there got a fraction of what its siblings got whenever the processors were busy, and turned customers away.
+# CPU shares among the nodes. The control plane node does twice the work of another (measured over a whole run): with
+# equal shares its pods were starved under load, and failed requests.
 _SHARES, _CONTROL_PLANE_SHARES = 1024, 2048
 # Files of node/ that a node reads while it starts.
 NODE_FILES = ("init.sh", "cni.conflist", "containerd.toml", "resolv.conf", "closed.nft", "volume.sh", "audit.yaml")
@@ -59,8 +59,8 @@ class NodeContainers:
         return [node for node in self.nodes if node.name in alive]
 
     def start(self, nodes: Sequence[Node]) -> None:
-        """Start machines (power on), each with its network; one that runs and has its network is left alone."""
-        with alone(RUN_DIR / "start.lock"):  # a fault's guard and its run may both give the power back
+        """Start nodes (power on), each with its network; one that runs and has its network is left alone."""
+        with alone(RUN_DIR / "start.lock"):  # a fault's timer and its run may both power it on
             running = self.running()
             with ThreadPoolExecutor(max_workers=len(nodes) or 1) as pool:
                 list(pool.map(lambda node: self._start(node, runs=node in running), nodes))
@@ -72,8 +72,8 @@ class NodeContainers:
             self.podman(*self._create(node))
         container = self.container(node)
         if container is None or not container.alive:
-            raise RuntimeError(f"the machine {node.name} ended as soon as it was started")
-        # Whoever started it may have been killed before it had its network: it would wait for that for ever.
+            raise RuntimeError(f"the node {node.name} ended as soon as it was started")
+        # A caller killed before attaching the network would leave the node waiting for it forever.
         if not runs or not network.is_attached(node, container.pid):
             network.attach(node, container.pid)
 
@@ -102,7 +102,7 @@ class NodeContainers:
         ]  # fmt: skip
 
     def kill(self, nodes: Sequence[Node]) -> None:
-        """Cut the power of machines at once; returns when nothing of them runs any more."""
+        """Cut the power of nodes at once; returns when nothing of them runs any more."""
         names = [node.name for node in nodes]
         if names:
             self.podman("kill", *names, check=False)
@@ -117,9 +117,9 @@ class NodeContainers:
         self.forget()
 
     def forget(self) -> None:
-        """Clear podman's memory as a reboot would: for containers that were killed together with their keeper.
+        """Clears podman's state as a reboot would: for containers that were killed together with conmon.
 
-        Nothing is lost: a node is what its disks hold, and containers are made anew at each start.
+        Nothing is lost: a node is what its disks hold, and containers are made again at each start.
         """
         self._end_leftovers()
         for folder in (self.podman.root, self.podman.run_root):
@@ -149,7 +149,7 @@ def unmount_below(folder: Path) -> None:
 
 
 def give_weight() -> None:
-    """Let the machines go before other programs of the host: what else runs there must not look like a slow shop."""
+    """Gives the nodes CPU priority, so that other load on the host does not look like a slow system under test."""
     for name, weight in WEIGHTS.items():
         path = Path("/sys/fs/cgroup") / name
         if path.exists():
@@ -169,5 +169,5 @@ def remove_cgroups() -> None:
 def _remove_empty(folder: Path) -> None:
     try:
         folder.rmdir()
-    except OSError:  # in use by a living container, perhaps of somebody else
+    except OSError:  # still in use by a container
         return

@@ -1,4 +1,4 @@
-"""The embedded platform as one thing: up, down, status, doctor, images and faults of machines."""
+"""The ClusterProvider for the embedded cluster: up, down, status, doctor and node faults."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from holdfast.faults import history
 from holdfast.kube.client import Cluster as Client
 from holdfast.observer.install import NAMESPACE
 
-DEFAULT_NODES = 3  # a failed machine leaves two, so that what ran on it has somewhere to go
+DEFAULT_NODES = 3  # a failed node leaves two, so that what ran on it has somewhere to go
 
 
 @dataclass
 class EmbeddedProvider:
-    """A real Kubernetes on this machine."""
+    """A real Kubernetes on this host."""
 
     folders: Folders = field(default_factory=Folders.of_user)
     steps: Steps = field(default_factory=Steps)
@@ -96,7 +96,7 @@ class EmbeddedProvider:
             tried = routes.candidates(kept, self.folders, self.steps.say)
             if self._runs_as_wanted(nodes):
                 self.cluster().load(archives())
-                self.steps.say(f" ok the cluster runs ({nodes} machine{'s' if nodes > 1 else ''})")
+                self.steps.say(f" ok the cluster runs ({nodes} node{'s' if nodes > 1 else ''})")
                 return
             route = platform_images.prepare(tried, self.folders, self.steps, archives, nodes=not kept)
             self._clear_if_outdated(nodes, route)
@@ -106,7 +106,7 @@ class EmbeddedProvider:
         owner = RUN_DIR / "owner"
         if owner.exists() and Path(owner.read_text()) != self.folders.state and Path(owner.read_text()).exists():
             raise Refusal(
-                f"Another embedded cluster of this machine is in the way: its state lies in {owner.read_text()}.",
+                f"Another embedded cluster of this host is in the way: its state lies in {owner.read_text()}.",
                 "Remove it first: HOLDFAST_STATE set to that folder, then `holdfast down`.",
                 ExitCode.IN_THE_WAY,
             )
@@ -129,7 +129,7 @@ class EmbeddedProvider:
             self._remove()
         elif facts and (facts.get("made_of") != self._made_of(route) or facts.get("nodes") != nodes):
             self.steps.say(
-                "the cluster that is here was made from other parts or for another number of machines; making it anew"
+                "the cluster that is here was made from other parts or for another number of nodes; recreating it"
             )
             self._remove()
 
@@ -145,12 +145,12 @@ class EmbeddedProvider:
         network.up()
         (RUN_DIR / "owner").write_text(str(self.folders.state))
         if not again:
-            with self.steps.step("giving the machines their images", usually_s=15):
+            with self.steps.step("copying images to the nodes", usually_s=15):
                 store = seed.seed(archives, root, self.folders, like=own)
                 for node in machines.nodes:
                     seed.plant(store, self.folders.node(node) / "containerd")
         started, last_sign = time.time(), self._last_sign()
-        with self.steps.step("starting the machines", usually_s=2):
+        with self.steps.step("starting the nodes", usually_s=2):
             machines_ran = bool(machines.running())
             if not machines_ran:
                 machines.forget()  # after a power cut podman remembers what is no more
@@ -161,16 +161,16 @@ class EmbeddedProvider:
             cluster.wait_for_answer()
             if not same:
                 cluster.grant()
-        with self.steps.step("adding the other machines and the add-ons", usually_s=1 if again else 8):
+        with self.steps.step("joining the other nodes and the add-ons", usually_s=1 if again else 8):
             cluster.join()
             if not same:
                 cluster.add_ons(route, self._own_add_ons())
-        with self.steps.step("waiting until all machines and add-ons are ready", usually_s=15):
+        with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
             cluster.wait_until_ready(since=0.0 if machines_ran else started)
         if again and not same and platform_images.has_metrics(self.folders):
             with self.steps.step("waiting for the first metrics", usually_s=25):
                 cluster.wait_for_metrics()
-        if again and not machines_ran:  # what ended together with its machine has not failed by itself
+        if again and not machines_ran:  # what ended together with its node has not failed by itself
             client = Client.connect(self.kubeconfig, None)
             client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
             history.remember(client, "all machines", started - last_sign, clock=lambda: last_sign)
@@ -210,7 +210,7 @@ class EmbeddedProvider:
         if shutil.which("podman"):
             self._machines().remove()
         network.down()
-        # The stores of the machines have some ten thousand files each: side by side, and not by Python.
+        # The stores of the nodes have some ten thousand files each: side by side, and not by Python.
         stores = [str(path) for path in self.folders.state.glob("nodes/*")]
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda store: run(["rm", "-rf", "--", store], check=False), stores))
@@ -226,7 +226,7 @@ class EmbeddedProvider:
         nodes = [
             NodeState(node.name, node in running, node.address, since.get(node.name, 0.0)) for node in machines.nodes
         ]
-        missing = ["all machines are off"]
+        missing = ["all nodes are off"]
         if running:
             missing = Cluster(machines).not_ready() if self.route.is_there() else ["its programs are not in the cache"]
         summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it"

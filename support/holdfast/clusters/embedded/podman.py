@@ -22,10 +22,9 @@ class Container:
 
     @property
     def alive(self) -> bool:
-        """Podman goes on saying "running" when conmon and the container were killed together: ask the kernel.
+        """Asks the kernel: podman keeps saying "running" if conmon and the container were killed together.
 
-        A process that has ended is listed (state Z) until whoever adopted it reads its end, which on some machines
-        is never: it does not live. Source of the states: proc(5), `stat`, the field after the name in brackets.
+        A zombie (state Z in proc(5) `stat`) does not count; on some hosts it is never reaped.
         """
         if self.pid <= 0:
             return False
@@ -44,11 +43,11 @@ class Podman:
     run_root: Path
 
     def _settings(self) -> Path:
-        """Written anew where it differs, since limits depend on the machine."""
+        """Rewritten when it differs, since the ulimits depend on the host."""
         limits = ", ".join(f'"{limit}"' for limit in host.ulimits())
         text = (
             f"[containers]\ndefault_ulimits = [{limits}]\n"
-            # crun refuses hybrid control groups; without systemd nobody but us manages them.
+            # crun refuses hybrid cgroups, and there may be no systemd to manage them.
             '[engine]\nruntime = "runc"\ncgroup_manager = "cgroupfs"\nevents_logger = "file"\n'
         )
         path = self.root / "containers.conf"

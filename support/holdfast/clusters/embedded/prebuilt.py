@@ -27,7 +27,7 @@ RUN cd /tmp && apt-get update && apt-get download {ETCD_PACKAGE} \\
 
 @dataclass(frozen=True)
 class Prebuilt:
-    """See holdfast.clusters.embedded.routes.Route."""
+    """The Route that downloads binaries."""
 
     folders: Folders
     name: ClassVar[str] = "prebuilt"

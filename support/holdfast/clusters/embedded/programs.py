@@ -106,7 +106,7 @@ def download(program: Program, folders: Folders, steps: Steps) -> None:
 def build(program: Program, folders: Folders, steps: Steps, architecture: str = "") -> Path:
     """Build one program unless it is there; refuses naming the missing module, or with the compiler's last words.
 
-    `architecture` is that of the nodes on which it is to run, as Go calls it; empty: that of this machine.
+    `architecture` is that of the nodes on which it is to run, as Go calls it; empty: that of this host.
     """
     built = path_of(program, folders)
     target = built.with_name(f"{built.name}-{architecture}") if architecture else built
@@ -188,7 +188,7 @@ def _compile(tool: go.Go, wanted: Sequence[Program], target: Path, architecture:
             patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no half of it
             patched.write_text(file.read_text().replace(patch.old, patch.new))
             patched.replace(file)
-    # Nobody debugs these programs: without what a debugger needs they are compiled in a sixth less time.
+    # Without DWARF, compiling takes a sixth less time.
     flags = ["-trimpath", f"-p={go.COMPILERS}", "-gcflags=all=-dwarf=false"]
     flags += [",".join(["-tags=providerless", *(program.tags for program in wanted if program.tags)])]
     flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in _SELDOM_RUN]

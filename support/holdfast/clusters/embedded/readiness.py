@@ -1,4 +1,4 @@
-"""Whether machines and add-ons are ready now, told apart from what the API remembers of the time before a power cut."""
+"""Whether nodes and add-ons are Ready now, ignoring stale status from before a power cut."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from holdfast.clusters.freshness import Object, condition, pod_ready, seconds
 
 
 def missing(items: Sequence[Object], machines: Sequence[str], since: float) -> list[str]:
-    """Names of machines and add-ons that are not ready, or were last ready before `since` (seconds, wall clock)."""
+    """Names of nodes and add-ons that are not ready, or were last ready before `since` (seconds, wall clock)."""
     own = [item for item in items if item["metadata"].get("namespace") in addons.NAMESPACES]
     ready = {item["metadata"]["name"] for item in items if item["kind"] == "Node" and _node_ready(item, since)}
-    lacking = [f"machine {name}" for name in machines if name not in ready]
+    lacking = [f"node {name}" for name in machines if name not in ready]
     workloads = [item for item in own if item["kind"] in ("Deployment", "DaemonSet")]
     if len(workloads) < addons.WORKLOADS:
         lacking.append("add-ons")

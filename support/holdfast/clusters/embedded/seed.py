@@ -1,4 +1,4 @@
-"""Images for new machines without importing them again: one store is filled once, and machines start with a copy.
+"""Seeds new nodes with a copy of one containerd store, instead of importing the images on each.
 
 What an image consists of is never written to after the import (contents are named by their digest, layers are only read
 by overlay mounts), so a copy shares these files by hard links; only the two small databases are copied for real.
@@ -68,7 +68,7 @@ def seed(archives: Sequence[ImageArchive], root: Path, folders: Folders, like: S
 
 
 def plant(store: Path, target: Path) -> None:
-    """Give a new machine the images of a store; a machine that has a store of its own keeps it."""
+    """Give a new node the images of a store; a node that has a store of its own keeps it."""
     if any(target.glob("io.containerd.*")):
         return
     target.parent.mkdir(parents=True, exist_ok=True)

@@ -55,7 +55,7 @@ def entries(folder: Path) -> Any:
 
 
 def _archive(name: str, recipes: Sequence[images.Recipe], steps: Steps) -> ImageArchive:
-    names = [name for one in recipes for name in one.names]  # one more, and it must reach the machines
+    names = [name for one in recipes for name in one.names]  # one more, and it must reach the nodes
     key = digest([*(one.key() for one in recipes), *names, HERE / "images.py"])
     return images.archive(name, lambda: recipes, key, Folders.of_user(), steps, usually_s=USUALLY_S * len(recipes))
 

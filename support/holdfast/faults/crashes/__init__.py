@@ -27,7 +27,7 @@ T = TypeVar("T")
 
 @dataclass(slots=True)
 class ProcessesKilled(InOneContainer):
-    """Kills processes of one container, which is restarted in its pod; the whole container if no shell reaches them."""
+    """Kills processes in one container, or the whole container if no shell can reach them. The pod stays."""
 
     place: Place
     which: Sequence[Processes]
@@ -40,11 +40,9 @@ class ProcessesKilled(InOneContainer):
 
     @property
     def target(self) -> str:
-        """Which processes of which pod."""
         return f"{' and '.join(self.which)} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pod is ready."""
         before = container_state(cluster, self.place, must_be_ready=True)
         return f"container {before.started}, {before.restarts} restarts"
 
@@ -53,11 +51,9 @@ class ProcessesKilled(InOneContainer):
         return [ByItself("the container is started again")]
 
     def arm(self, cluster: Cluster, image: str) -> None:
-        """See holdfast.faults.base.Armed."""
         self._kill.arm(cluster, image)
 
     def inject(self, cluster: Cluster) -> None:
-        """Kills."""
         self._kill.fire(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
@@ -93,16 +89,13 @@ class PodsKilled(LeavesNothing):
 
     @property
     def target(self) -> str:
-        """Which pods."""
         return f"{self.namespace}/{', '.join(self.pods)}"
 
     def rights(self) -> Sequence[Permission]:
-        """Commands in the pods, and deleting them."""
         named = (("list", ""), ("create", "exec"), ("delete", ""))
         return [Permission(verb, "pods", self.namespace, part) for verb, part in named]
 
     def precheck(self, cluster: Cluster) -> str:
-        """Each pod is there, and something runs in it."""
         found = {pod["metadata"]["name"]: pod for pod in cluster.list("pods", self.namespace)}
         self._kills = []
         for name in self.pods or [""]:
@@ -114,11 +107,10 @@ class PodsKilled(LeavesNothing):
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
 
     def arm(self, cluster: Cluster, image: str) -> None:
-        """See holdfast.faults.base.Armed."""
         _at_once(lambda kill: kill.arm(cluster, image), self._kills)
 
     def inject(self, cluster: Cluster) -> None:
-        """Side by side: one after the other, the first would be back before the last is gone."""
+        """In parallel: otherwise the first pod would be back before the last is gone."""
         _at_once(lambda name: self._end(cluster, name), self.pods)
 
     def _end(self, cluster: Cluster, pod: str) -> None:
@@ -130,7 +122,6 @@ class PodsKilled(LeavesNothing):
         cluster.delete("pods", pod, self.namespace, grace=BY_FORCE)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """None of the pods exists any more."""
 
         def look(_: Deadline) -> set[str]:
             return {pod["metadata"]["uid"] for pod in cluster.list("pods", self.namespace)} & {*self._uids.values()}

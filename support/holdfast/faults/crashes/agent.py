@@ -26,7 +26,7 @@ from pathlib import Path
 
 SURVIVED, NO_PROCESS, DORMANT = 66, 65, 67  # exit codes
 _PTRACE_SEIZE, _PTRACE_O_EXITKILL = 0x4206, 0x100000
-# Nobody takes these for a request to stop. 33 is glibc's SIGSETXID, whose handler ignores other processes.
+# No program treats these as a stop request. 33 is glibc's SIGSETXID, whose handler ignores other processes.
 _HARMLESS = (signal.SIGCHLD, signal.SIGURG, 33)
 _ALONE_S = 0.5  # seconds in which process 1 is to go first, so that it sees no child die
 _PATIENCE_S = 8.0
@@ -57,7 +57,7 @@ def members(container: str) -> list[int]:
 
 
 def look(container: str) -> int:
-    """Only who has the same user and group may trace a process or lower its limits."""
+    """Prints the target's uid and gid: ptrace and prlimit need the same ones."""
     pids = members(container)
     if not pids or (not container and "holdfast-crash" in _read(1, "cmdline")):
         _say("the container's processes are not visible: its runtime ignores targetContainerName")
@@ -145,7 +145,7 @@ def _keep_busy(signals: list[int], addresses: list[tuple[str, int]], seconds: fl
 
 def _signal(pids: list[int], number: int) -> None:
     for pid in pids:
-        with contextlib.suppress(ProcessLookupError, PermissionError):  # who lives on is seen afterwards
+        with contextlib.suppress(ProcessLookupError, PermissionError):  # survivors are detected afterwards
             os.kill(pid, number)
 
 
@@ -154,7 +154,6 @@ def _say(line: str) -> None:
 
 
 def main(command: str, *words: str) -> int:
-    """The exit code."""
     if command == "look":
         return look("".join(words))
     return kill([int(one) for one in words[0].split(",")], "".join(words[1:]))

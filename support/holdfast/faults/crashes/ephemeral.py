@@ -29,7 +29,7 @@ _SAME_AS_TARGET = ("capabilities", "seLinuxOptions", "appArmorProfile")
 
 
 def right_for(namespace: str) -> Permission:
-    """What adding one needs."""
+    """The RBAC permission to add an ephemeral container."""
     return Permission("patch", "pods", namespace, "ephemeralcontainers")
 
 
@@ -48,7 +48,7 @@ class Agent:
 
 
 def attach(cluster: Cluster, place: Place, image: str, why: str) -> Agent:
-    """An agent that may kill this container. Raises Skipped, telling `why` one is needed, without the right to it."""
+    """Starts an agent that can kill this container. Without the permission, raises Skipped with `why` it is needed."""
     right = right_for(place.namespace)
     if not cluster.allowed(right.verb, right.kind, right.namespace, right.subresource):
         raise Skipped(
@@ -87,7 +87,7 @@ def _declared_owner(pod: Json, container: str) -> tuple[int, int]:
 
 
 def body_of(pod: Json, container: str, name: str, image: str, owner: tuple[int, int]) -> Json:
-    """It asks for nothing that the target has not, so Pod Security admits it wherever it has admitted the pod."""
+    """Asks for no more privileges than the target has, so Pod Security admits it wherever it admitted the pod."""
     theirs = described(pod, container).get("securityContext", {})
     context = {key: theirs[key] for key in _SAME_AS_TARGET if key in theirs}
     context |= {"seccompProfile": {"type": "RuntimeDefault"}} if "seccompProfile" in theirs else {}

@@ -12,12 +12,12 @@ from pathlib import Path
 from .runs import Runs
 from .server import Server
 
-_LOOKUPS = 256  # look-ups under way at once: without name server each hangs for seconds, 60 are begun per second
-_STACK = 256 * 1024  # bytes per thread, enough for a look-up
+_LOOKUPS = 256  # concurrent DNS lookups: with DNS down each hangs for seconds, and 60 start per second
+_STACK = 256 * 1024  # bytes per thread, enough for a lookup
 
 
 async def main() -> None:
-    """Serves until it is told to end."""
+    """Serves until SIGTERM or SIGINT."""
     threading.stack_size(_STACK)
     loop = asyncio.get_running_loop()
     loop.set_default_executor(ThreadPoolExecutor(_LOOKUPS, "lookup"))
@@ -31,7 +31,7 @@ async def main() -> None:
     await ended.wait()
     listening.close()
     runs.close()
-    os._exit(0)  # look-ups that hang must not keep the process
+    os._exit(0)  # lookups that hang must not keep the process
 
 
 asyncio.run(main())

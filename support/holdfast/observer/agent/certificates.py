@@ -1,4 +1,4 @@
-"""The certificates that a server shows, verified as a browser would: chain, name and dates."""
+"""Fetches a server's certificates and verifies chain, name and dates, as a browser does."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A server of the observer's own, for a while: whoever is led there is answered, and all that he sends is kept."""
+"""A temporary HTTP server that answers every request and records it, to detect misdirected traffic."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 from . import tls
 from .web import BadHttp, read_body, read_head
 
-_LONGEST_S = 120.0  # for which one listens: a forgotten one must not stay for a night
+_LONGEST_S = 120.0  # longest lifetime, in case the run forgets it
 _ANY_PORT = 9  # of a datagram that is never sent
 _decoys: dict[int, _Decoy] = {}
 
@@ -20,7 +20,7 @@ _decoys: dict[int, _Decoy] = {}
 class _Decoy:
     def __init__(self, answer: bytes) -> None:
         self._answer = answer
-        self.greetings = 0  # of TLS, whatever became of them
+        self.greetings = 0  # TLS ClientHellos, whether or not the handshake succeeded
         self.requests: list[dict[str, Any]] = []
 
     def greeted(self, *_: object) -> None:
@@ -40,7 +40,7 @@ class _Decoy:
 
 
 async def listen(question: Mapping[str, Any], _within: float) -> dict[str, Any]:
-    """Begins to listen for `seconds`, at the address that the host `towards` reaches; tells address and port."""
+    """Listens for `seconds` on the address that routes to the host `towards`; returns address and port."""
     decoy = _Decoy(json.dumps(question.get("json")).encode())
     context = tls.serving(question["tls"]) if question.get("tls") else None
     if context:
@@ -61,6 +61,6 @@ async def listen(question: Mapping[str, Any], _within: float) -> dict[str, Any]:
 
 
 async def heard(question: Mapping[str, Any], _within: float) -> dict[str, Any]:
-    """What has come to the one at `port` so far. KeyError when its time is over."""
+    """What the decoy at `port` has received. Raises KeyError after it has expired."""
     decoy = _decoys[int(question["port"])]
     return {"greetings": decoy.greetings, "requests": decoy.requests}

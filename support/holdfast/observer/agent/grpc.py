@@ -1,4 +1,4 @@
-"""gRPC by way of h2: one call with one message there and one back, on a new connection, in the words of HTTP."""
+"""A unary gRPC call over h2, on a new connection, with its status mapped to HTTP."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def _ask(line: H2Connection, host: str, path: str, metadata: Mapping[str, str], 
 async def _answer(
     line: H2Connection, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
 ) -> tuple[dict[str, str], bytes]:
-    """All metadata, and the message. Raises EOFError when the line is cut before the end."""
+    """All metadata, and the message. Raises EOFError if the connection closes early."""
     told: dict[str, str] = {}
     body = b""
     while piece := await reader.read(_PIECE):

@@ -1,5 +1,4 @@
-"""The lines of a run in a file. They are written beside the event loop: a disk that is busy with a failover can keep a
-writer for half a second, and no attempt may be late for that."""
+"""A run's NDJSON journal. A thread writes it: a disk busy with a failover can block for half a second."""
 
 from __future__ import annotations
 
@@ -23,16 +22,15 @@ class Journal:
         self._writer.start()
 
     def write(self, event: str, **fields: Any) -> None:
-        """One more line; in the file as soon as the disk takes it."""
+        """Queues one line."""
         rounded = {name: _rounded(value) for name, value in fields.items()}
         self._lines.put(json.dumps({"event": event, **rounded}, separators=(",", ":")).encode() + b"\n")
 
     def close(self) -> None:
-        """No more lines."""
         self._lines.put(None)
 
     def settle(self, within: float) -> None:
-        """After `close`: waits until everything is in the file, so many seconds at most."""
+        """After `close`: waits at most `within` seconds for the queue to be flushed."""
         self._writer.join(within)
 
     def _write_all(self) -> None:

@@ -1,4 +1,4 @@
-"""Ledger ids as they travel through the shop and come back: `lg:<ledger>:<client>:<seq>:<checksum>`."""
+"""Ledger IDs, which probes write into the system under test: `lg:<ledger>:<client>:<seq>:<checksum>`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _CHECKSUM = 8  # hexadecimal digits: one altered row in four thousand million wo
 
 @dataclass(frozen=True, slots=True)
 class Note:
-    """Who wrote what: a ledger, a client of it, a number, and a checksum over number and content."""
+    """The ID of one write: ledger, client, sequence number, and a checksum over these and the content."""
 
     ledger: str
     client: str
@@ -35,7 +35,7 @@ def note(ledger: str, client: str, seq: int, *content: str) -> Note:
 
 
 def read_note(text: str) -> Note | None:
-    """The note in a stored row, None when the text is none of ours."""
+    """Parses a ledger ID; None if the text is not one."""
     parts = text.split(":")
     if len(parts) != 5 or parts[0] != _PREFIX or not parts[3].isdigit():  # prefix, ledger, client, number, checksum
         return None

@@ -1,7 +1,7 @@
-"""A probe in a process of its own.
+"""Runs a probe in a subprocess.
 
-Signing in to PostgreSQL computes for some milliseconds (SCRAM, RFC 5802: 4096 rounds of a hash), which on a busy
-machine become tens; the loop that starts every attempt at its planned time must not wait for that.
+PostgreSQL's SCRAM authentication (4096 hash rounds) takes tens of milliseconds on a busy node, which must not delay the
+event loop that starts attempts on schedule.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from typing import Any
 from .probes import Probe, probe_from
 from .result import Result
 
-_STARTED_WITHIN_S = 20.0  # seconds for the process to be there; it takes a third of one on a free machine
+_STARTED_WITHIN_S = 20.0  # seconds for the process to be there; it takes a third of one on a free host
 _LONGEST_LINE = 1024 * 1024  # bytes; a result is some hundred
 
 
 class ProbeProcess:
-    """Has the attempts of a probe made by a process that ends with this one."""
+    """Proxy for a probe in a subprocess, which exits with this process."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         self._spec = dict(spec)
@@ -45,11 +45,9 @@ class ProbeProcess:
         self._reading = asyncio.create_task(self._read(process.stdout))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        """As the probe itself announces it."""
         return self._same.intent(seq)
 
     async def attempt(self, seq: int) -> Result:
-        """As the probe itself makes it."""
         if self._reading is None or self._reading.done():
             return Result("fail", f"the process of {self.name} has ended: nothing sent")
         answer: asyncio.Future[Result] = asyncio.get_running_loop().create_future()
@@ -58,7 +56,7 @@ class ProbeProcess:
         return await answer
 
     def close(self) -> None:
-        """Ends the process, and with it what it had kept."""
+        """Kills the subprocess."""
         if self._reading is not None:
             self._reading.cancel()
         if self._process is not None:
@@ -80,12 +78,12 @@ class ProbeProcess:
 
 
 def probe_or_subprocess(spec: Mapping[str, Any]) -> Probe:
-    """The probe of a plan; those that compute run aside. Raises ValueError or KeyError with what is wrong."""
+    """The probe for a spec; CPU-heavy ones run in a subprocess. Raises ValueError or KeyError for a bad spec."""
     return ProbeProcess(spec) if spec.get("kind") == "direct" else probe_from(spec)
 
 
 async def _serve() -> None:
-    """The other process: a plan, then the numbers of attempts to make, one a line, until nobody asks any more."""
+    """The subprocess: reads a spec, then one sequence number per line, until stdin closes."""
     asked = asyncio.StreamReader(limit=_LONGEST_LINE)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(asked), sys.stdin)
     probe = probe_from(json.loads(await asked.readline()))

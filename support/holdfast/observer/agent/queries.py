@@ -1,4 +1,4 @@
-"""One question now: HTTP, gRPC, SQL, Redis, TCP, UDP, TLS or a name, with a deadline and the time it took."""
+"""One-off queries with a timeout: HTTP, gRPC, SQL, Redis, TCP, UDP, TLS and DNS."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from .sql import Account, Connection, Late
 from .web import Reply, exchange
 
 Answer = dict[str, Any]
-_CONNECT_SHARE = 0.5  # of the time given to a SQL question may go into connecting
+_CONNECT_SHARE = 0.5  # of a SQL query's timeout that connecting may use
 _LATEST_S = 20.0  # seconds for which a question can be put off
 _LONGEST_DATAGRAM = 65535  # bytes
 
 
 async def ask(question: Mapping[str, Any]) -> Answer:
-    """The answer to one question, with `seconds`; what went wrong stands in `error`. KeyError: it is incomplete."""
+    """Runs one query; the result has `seconds` and `error`. Raises KeyError if a field is missing."""
     kind = _KINDS.get(str(question.get("kind")))
     if kind is None:
         raise ValueError(f"cannot ask {question.get('kind')!r}; only {', '.join(_KINDS)}")
@@ -55,7 +55,7 @@ async def _http(question: Mapping[str, Any], within: float) -> Answer:
 
 
 async def _grpc(question: Mapping[str, Any], within: float) -> Answer:
-    """Messages travel in base64, whoever asks has their descriptions; an error is JSON, as over HTTP."""
+    """Messages are base64, since only the caller has the descriptors; an error is JSON, as over HTTP."""
     message = base64.b64decode(question["message"])
     reply = await grpc.call(str(question["url"]), question.get("headers", {}), message, within)
     return _told(reply, (base64.b64encode(reply.body) if reply.status == 200 else reply.body).decode())
@@ -72,7 +72,7 @@ def _told(reply: Reply, text: str) -> Answer:
 
 
 async def _several(question: Mapping[str, Any], within: float) -> Answer:
-    """Many questions, begun in their order, `at_once` of them at the same time; each has the whole time."""
+    """Runs queries in order, `at_once` of them concurrently, each with the full timeout."""
     turn = asyncio.Semaphore(int(question["at_once"]))
 
     async def one(each: Mapping[str, Any]) -> Answer:

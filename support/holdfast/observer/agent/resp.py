@@ -1,4 +1,4 @@
-"""The Redis protocol by hand: one connection, one password, commands and their answers."""
+"""A minimal RESP (Redis protocol) client."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ class Refused(Exception):
 
 
 class Redis:
-    """One connection. Deadlines are the caller's (asyncio.timeout); OSError and EOFError tell of a cut line."""
+    """One connection. The caller sets timeouts (asyncio.timeout); a lost connection raises OSError or EOFError."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer
 
     @classmethod
     async def connect(cls, host: str, port: int, password: str) -> Redis:
-        """A connection that has given its password (an empty one is not given)."""
+        """Connects, and sends AUTH unless the password is empty."""
         connection = cls(*await asyncio.open_connection(host, port))
         try:
             if password:
@@ -71,7 +71,7 @@ class Redis:
         return raw[:-2].decode(errors="replace")
 
     def close(self) -> None:
-        """Ends the connection at once, without waiting for anybody."""
+        """Aborts the connection."""
         self._writer.transport.abort()
 
 
@@ -84,15 +84,15 @@ def address_of(text: str, default_port: int) -> tuple[str, int]:
 
 
 async def master_named_by(watchers: Sequence[str], first: int, name: str, password: str) -> tuple[str, int]:
-    """The master that a watcher names, asking from number `first` on until one answers. OSError when none does.
+    """Asks the Sentinels for the master's address, from index `first` on. Raises OSError if none answers.
 
-    `password` is the watchers' own; most have none.
+    `password` is the Sentinels' own; most have none.
     """
     errors = []
     for step in range(len(watchers)):
         host, port = address_of(watchers[(first + step) % len(watchers)], 26379)  # 26379: Sentinel's port
         try:
-            async with asyncio.timeout(1.0):  # a watcher answers from memory; a dead one must not eat the attempt
+            async with asyncio.timeout(1.0):  # a Sentinel answers from memory; a dead one must not eat the attempt
                 connection = await Redis.connect(host, port, password)
                 try:
                     told = await connection.ask("SENTINEL", "get-master-addr-by-name", name)
@@ -104,4 +104,4 @@ async def master_named_by(watchers: Sequence[str], first: int, name: str, passwo
         if told:
             return str(told[0]), int(told[1])
         errors.append(f"{host}: knows no {name}")
-    raise OSError("no watcher names a master: " + "; ".join(errors))
+    raise OSError("no Sentinel names a master: " + "; ".join(errors))

@@ -1,4 +1,4 @@
-"""What one attempt came to."""
+"""The result of one probe attempt."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-# ok: confirmed. fail: surely not applied. info: nobody can know. uncopied: applied on one cache server only.
+# ok: acknowledged. fail: certainly not applied. info: indeterminate. uncopied: applied but not replicated.
 Outcome = Literal["ok", "fail", "info", "uncopied"]
 
 
@@ -24,7 +24,7 @@ class Result:
     start: float = 0.0  # when it really began, if that was not told before
 
     def line(self) -> dict[str, Any]:
-        """The fields that say something, for one JSON line."""
+        """The non-empty fields, for one JSON line."""
         told = {
             "outcome": self.outcome,
             "error": self.error[:200],  # characters: enough for any message, and the journal stays small

@@ -1,4 +1,4 @@
-"""Runs: open-loop probing by plan, written line by line into a file that outlives whoever asked for it."""
+"""Open-loop probe runs, journalled to a file that outlives the client that started them."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ _LAST_LINES_S = 1.0  # seconds for the last lines to reach the disk when the age
 
 
 def now() -> float:
-    """Seconds on this machine's monotonic clock, the only clock of the observer."""
+    """Seconds on this host's monotonic clock, the only clock of the observer."""
     return time.monotonic()
 
 
 class Run:
-    """One plan in execution. Ends by its deadline, by `stop`, never by the absence of who started it."""
+    """One plan in execution. Ends at its deadline or on `stop`, not when its client disconnects."""
 
     def __init__(self, name: str, plan: Mapping[str, Any], journal: Journal) -> None:
         self.name = name
@@ -55,7 +55,7 @@ class Run:
         self._stop.set()
 
     def abandon(self, within: float) -> None:
-        """Writes down, `within` seconds at most, what has been noted so far; nothing more is."""
+        """Closes the probes and the journal, waiting at most `within` seconds for it to be flushed."""
         if self.running:
             self.running = False
             for probe in self._probes:
@@ -68,7 +68,6 @@ class Run:
         self._journal.settle(_LAST_LINES_S)
 
     async def execute(self) -> None:
-        """The whole run."""
         try:
             for probe in self._probes:
                 await probe.prepare()
@@ -122,7 +121,7 @@ class Run:
 
 
 class Runs:
-    """All runs of this agent, those of a former life of it too."""
+    """All runs of this agent, including those from before a restart."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -159,18 +158,18 @@ class Runs:
             raise
 
     def get(self, name: str) -> Run:
-        """A run of this life of the agent; KeyError otherwise."""
+        """A run started since the agent's last restart. Raises KeyError."""
         return self._live[name]
 
     def stop_of(self, suite_run: str) -> int:
-        """No further attempts of the runs that a run of the suite has begun here; how many were under way."""
+        """Stops the probe runs of one suite run; returns how many were active."""
         theirs = [run for name, run in self._live.items() if run.running and name.startswith(f"{suite_run}-")]
         for run in theirs:
             run.stop()
         return len(theirs)
 
     def left_by(self, suite_run: str) -> list[Mapping[str, Any]]:
-        """What removes the traces of the last run that a run of the suite has begun here; it has removed the others."""
+        """The cleanup queries of a suite run's last probe run; it has cleaned up the earlier ones itself."""
         found = [run.left for name, run in self._live.items() if name.startswith(f"{suite_run}-") and run.left]
         return list(found[-1]) if found else []
 

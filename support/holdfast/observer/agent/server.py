@@ -1,4 +1,4 @@
-"""The agent's own HTTP server: small, one request per connection, spoken to through the API server's proxy."""
+"""The agent's HTTP server: one request per connection, reached through the API server's pod proxy."""
 
 from __future__ import annotations
 
@@ -29,11 +29,10 @@ class Server:
         self._runs, self._node = runs, node
 
     async def serve(self, host: str, port: int) -> asyncio.Server:
-        """Starts to listen."""
         return await asyncio.start_server(self._connection, host, port, limit=64 * 1024)  # bytes of one line
 
     async def _connection(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.suppress(OSError, EOFError, TimeoutError):  # the caller is gone: nobody left to be told
+        with contextlib.suppress(OSError, EOFError, TimeoutError):  # the client has disconnected
             async with asyncio.timeout(_READ_WITHIN_S):
                 request = await self._request(reader)
             status, content, body = request if len(request) == 3 else await self._answer(*request)
@@ -79,7 +78,7 @@ class Server:
         return _told(404, {"error": f"there is no {request}"})
 
     async def _end(self, suite_run: str) -> Served:
-        """Whoever asks for it asks again when something is left: its database may be away just now."""
+        """Answers 503 if cleanup failed, so that the janitor retries: the database may be down just now."""
         stopped = self._runs.stop_of(suite_run)
         errors = [(await ask(question))["error"] for question in self._runs.left_by(suite_run)]
         return _told(503 if any(errors) else 200, {"stopped": stopped, "left": [text for text in errors if text]})
@@ -104,5 +103,5 @@ def _object(body: bytes) -> Mapping[str, Any]:
 
 
 def _told(status: int, body: Mapping[str, Any]) -> Served:
-    # Numbers with many digits, moments and ids of a database have no JSON of their own: text.
+    # Decimals, timestamps and UUIDs from a database are sent as text.
     return status, _JSON, json.dumps(body, default=str).encode()

@@ -1,4 +1,4 @@
-"""PostgreSQL with deadlines that hold against a frozen server, and without ever asking it to cancel anything."""
+"""A PostgreSQL client whose timeouts hold against a frozen server, and which never sends a cancel request."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _CUT_GRACE_S = 1.0  # until a cut connection's task has noticed; it is woken by 
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """Where and as whom to connect."""
+    """Connection parameters."""
 
     host: str
     port: int
@@ -31,7 +31,7 @@ class Late(Exception):
 
 
 class Connection:
-    """One connection in autocommit, every wait bounded on this side of the line."""
+    """One autocommit connection, with client-side timeouts."""
 
     def __init__(self, raw: psycopg.AsyncConnection[tuple[Any, ...]]) -> None:
         self._raw = raw
@@ -68,17 +68,17 @@ class Connection:
         return task.result()
 
     async def _run(self, statement: str, params: Sequence[Any]) -> tuple[list[str], list[tuple[Any, ...]]]:
-        # Without parameters a percent sign in the statement is a percent sign.
+        # Without parameters a percent authenticate the statement is a percent sign.
         cursor = await self._raw.execute(statement.encode(), tuple(params) or None)
         if cursor.description is None:
             return [], []
         return [column.name for column in cursor.description], await cursor.fetchall()
 
     async def _cut(self, task: asyncio.Future[Any]) -> None:
-        """Ends the line under a waiting statement.
+        """Shuts down the socket under a pending statement.
 
-        Cancelling the task would make psycopg send a cancel request, and a commit that waits for its copy answers that
-        by confirming without the copy: the observer would break what it measures.
+        Cancelling the task would make psycopg send a cancel request, and a commit that waits for a synchronous replica
+        then succeeds without it: the observer would break what it measures.
         """
         with contextlib.suppress(OSError), socket.socket(fileno=os.dup(self._raw.pgconn.socket)) as line:
             line.shutdown(socket.SHUT_RDWR)
@@ -93,5 +93,5 @@ class Connection:
         return not self._raw.closed
 
     def close(self) -> None:
-        """Ends the connection at once, without waiting for anybody."""
+        """Aborts the connection."""
         self._raw.pgconn.finish()

@@ -1,4 +1,4 @@
-"""TLS as a question or a plan describes it: `certificate` and `key` to show, `authority` and `name` to demand."""
+"""TLS contexts from a query or plan: `certificate` and `key` to present, `authority` and `name` to verify."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ _MEMORY = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and
 
 
 def calling(told: Tls) -> ssl.SSLContext:
-    """Without an authority any certificate is accepted: then it is measured whether somebody serves, not who."""
+    """A client context. Without a CA any certificate is accepted: that measures availability, not identity."""
     return _calling(told.get("certificate", ""), told.get("key", ""), told.get("authority", ""))
 
 
 def serving(told: Tls) -> ssl.SSLContext:
-    """For a server that asks nobody who he is."""
+    """A server context that requests no client certificate."""
     return _showing(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), told["certificate"], told["key"])
 
 

@@ -1,4 +1,4 @@
-"""HTTP/1.1 by hand: one request on a new connection, with the knowledge whether it was sent before the line broke."""
+"""A minimal HTTP/1.1 client that knows whether the request was sent before the connection broke."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from urllib.parse import urlsplit
 from .tls import Tls, calling
 
 LONGEST_HEAD = 64 * 1024  # bytes of a head or a line; also asyncio's own limit for one line
-LONGEST_BODY = 32 * 1024 * 1024  # bytes; the agent's memory is bounded, and no answer of a shop comes near
+LONGEST_BODY = 32 * 1024 * 1024  # bytes; the agent's memory is limited
 
 Line = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """What came back. Status 0: nothing did, `error` says why, and `sent` whether the request may have arrived."""
+    """A response. Status 0: there was none; `error` says why, and `sent` whether the request may have arrived."""
 
     status: int
-    headers: Mapping[str, str] = field(default_factory=dict)  # names in small letters
+    headers: Mapping[str, str] = field(default_factory=dict)  # names in lower case
     body: bytes = b""
     sent: bool = True
     error: str = ""
@@ -37,7 +37,7 @@ class Reply:
 
 
 class BadHttp(Exception):
-    """The other side does not speak HTTP/1.1 as it should, or ended in the middle."""
+    """A malformed or truncated HTTP/1.1 message."""
 
 
 async def exchange(
@@ -52,17 +52,16 @@ async def exchange(
     tls: Tls | None = None,
     kept: deque[Line] | None = None,
 ) -> Reply:
-    """One request and its answer, `within` seconds in all; never raises for what the network or the other side does.
+    """One request, within `within` seconds in all. Network and protocol errors are returned, not raised.
 
-    The last byte of the request follows the others after `sending_s` seconds, as on a slow line.
-    With `kept` it takes one of these connections, and leaves it there if the other side allows that.
+    `sending_s` delays the request's last byte, as a slow client would. `kept` is a pool of keep-alive connections.
     """
     loop = asyncio.get_running_loop()
     end = loop.time() + within
     parts = urlsplit(url)
     host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
     secure: dict[str, Any] = {}
-    if parts.scheme == "https":  # an entrance chooses the certificate, and often the site, by this name
+    if parts.scheme == "https":  # an Ingress controller chooses the certificate, and often the site, by SNI
         named = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
         name = (tls or {}).get("name") or urlsplit(f"//{named}").hostname
         secure = {"ssl": calling(tls or {}), "server_hostname": name}
@@ -95,7 +94,7 @@ async def exchange(
 
 
 def _idle(kept: deque[Line] | None) -> Line | None:
-    """The connection that has waited longest, unless the other side has closed it meanwhile."""
+    """The oldest pooled connection that is still open."""
     while kept:
         reader, writer = kept.popleft()
         if not (reader.at_eof() or writer.is_closing()):
@@ -114,7 +113,7 @@ def _head(method: str, path: str, host: str, headers: Mapping[str, str], body: b
 
 
 async def read_head(reader: asyncio.StreamReader) -> tuple[str, dict[str, str]]:
-    """First line and headers of a message, names in small letters. Raises BadHttp, EOFError, OSError."""
+    """First line and headers of a message, names in lower case. Raises BadHttp, EOFError, OSError."""
     try:
         raw = await reader.readuntil(b"\r\n\r\n")
     except asyncio.IncompleteReadError as error:

@@ -1,1 +1,1 @@
-"""The agent that enforces NetworkPolicies on a machine of the embedded platform; it runs there with Python alone."""
+"""The embedded cluster's NetworkPolicy agent; it runs on every node with the standard library alone."""

@@ -1,4 +1,4 @@
-"""Follows objects of the API: a list, then a watch from there, anew whenever it breaks."""
+"""List-and-watch of API objects, restarted whenever it breaks."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ PATHS = {
 
 
 class State:
-    """What the API has told so far. Thread-safe; `changed` is notified when policies could look at it differently."""
+    """A thread-safe cache of the API objects; `changed` is notified of changes that matter to policies."""
 
     def __init__(self) -> None:
         self.changed = threading.Condition()
@@ -42,12 +42,12 @@ class State:
 
     @property
     def complete(self) -> bool:
-        """Whether all of it has been told once."""
+        """Whether every kind has been listed once."""
         return self._listed == set(PATHS)
 
     @property
     def current(self) -> bool:
-        """Whether all of it is being followed just now."""
+        """Whether every watch is up."""
         return self._followed == set(PATHS)
 
     def replace(self, kind: str, items: list[Any]) -> None:
@@ -101,11 +101,11 @@ def _reduced(kind: str, body: Any) -> tuple[Any, Any]:
 
 
 class Gone(Exception):
-    """The version to go on from is no longer known: list anew."""
+    """The resourceVersion is too old (410): list again."""
 
 
 class Follower(threading.Thread):
-    """Keeps one kind of the state up to date for ever; ends the whole program when it cannot go on."""
+    """Keeps one kind in the state up to date; exits the process on an unexpected error."""
 
     def __init__(self, kind: str, state: State) -> None:
         super().__init__(name=kind, daemon=True)
@@ -113,7 +113,6 @@ class Follower(threading.Thread):
         self._pause = threading.Event()  # never set: a pause that costs nothing
 
     def run(self) -> None:
-        """Lists and watches."""
         try:
             while True:
                 try:
@@ -159,7 +158,7 @@ def _lines(answer: http.client.HTTPResponse) -> Iterator[bytes]:
 
 
 class Connection:
-    """One connection to the API with the rights of the agent's account."""
+    """One connection to the API with the permissions of the agent's account."""
 
     def __init__(self) -> None:
         host, port = os.environ["KUBERNETES_SERVICE_HOST"], int(os.environ["KUBERNETES_SERVICE_PORT"])
@@ -173,7 +172,6 @@ class Connection:
         self._http.close()
 
     def get(self, path: str, query: dict[str, Any]) -> http.client.HTTPResponse:
-        """See `request`."""
         return self.request("GET", f"{path}?{urlencode(query)}")
 
     def request(self, method: str, path: str, body: Any = None) -> http.client.HTTPResponse:

@@ -1,4 +1,4 @@
-"""Pods, namespaces and policies as far as network policies look at them, read from the objects of the API."""
+"""Pods, namespaces and NetworkPolicies, reduced to the fields that enforcement needs."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 Json = Mapping[str, Any]
 Labels = Mapping[str, str]
 _ENDED = ("Succeeded", "Failed")
-_STATIC_UID = "kubernetes.io/config.hash"  # the kubelet's own uid of a static pod; the API gives its picture another
+_STATIC_UID = "kubernetes.io/config.hash"  # the kubelet's uid of a static pod; its mirror pod has another
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ class Cluster:
 
 
 def read_pod(body: Json) -> Pod | None:
-    """The pod, or None when policies do not concern it: it shares its machine's network, or has ended."""
+    """The pod, or None when policies do not concern it: it shares its node's network, or has ended."""
     metadata, spec, status = body["metadata"], body["spec"], body.get("status", {})
     if spec.get("hostNetwork") or status.get("phase") in _ENDED:
         return None
@@ -63,7 +63,7 @@ def read_pod(body: Json) -> Pod | None:
 
 
 def uid_of(body: Json) -> str:
-    """The uid by which the machine of a pod knows it."""
+    """The uid by which the node of a pod knows it."""
     metadata = body["metadata"]
     return str(metadata.get("annotations", {}).get(_STATIC_UID) or metadata["uid"])
 
@@ -74,7 +74,7 @@ def _ipv4(status: Json) -> str:
 
 
 def selects(selector: Json, labels: Labels) -> bool:
-    """Whether a label selector matches; an empty one matches everything. ValueError for an operator nobody knows."""
+    """Whether a label selector matches; an empty one matches everything. Raises ValueError for an unknown operator."""
     wanted = selector.get("matchLabels") or {}
     if any(labels.get(key) != value for key, value in wanted.items()):
         return False

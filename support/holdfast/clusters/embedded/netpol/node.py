@@ -1,4 +1,4 @@
-"""The machine that the agent works for: which pod is behind which address on it, and its nftables."""
+"""The agent's node: which pod has which address on it, and its nftables."""
 
 from __future__ import annotations
 
@@ -12,15 +12,15 @@ from typing import Any
 from .table import TABLE, Ruleset, frame_mark, new_frame
 
 # Where the container runtime keeps what it gave to each pod, from before the pod's first process until after its last;
-# seen from the agent, which shares the machine's list of processes.
+# seen from the agent, which shares the node's list of processes.
 GIVEN = Path("/proc/1/root/var/lib/cni/results")
-_NFT = ("nsenter", "--target", "1", "--mount", "--", "nft")  # the machine's own program
+_NFT = ("nsenter", "--target", "1", "--mount", "--", "nft")  # the node's own program
 _STEP_NS = 1_000_000_000  # far more than the steps of any file system's clock (4 ms)
 _NFT_S = 20.0  # seconds for one transaction; it takes 0.02
 
 
 class Addresses:
-    """Addresses that the machine has given to pods. A file that has been read is not read again."""
+    """Addresses that the node has given to pods. A file that has been read is not read again."""
 
     def __init__(self, folder: Path = GIVEN) -> None:
         self._folder = folder
@@ -67,13 +67,13 @@ def _read(path: Path) -> tuple[str, tuple[str, ...]] | None:
 
 
 class Nft:
-    """Puts fences into the kernel. Raises subprocess.CalledProcessError, and then nothing has changed."""
+    """Applies rulesets with nft. Raises subprocess.CalledProcessError, and then nothing has changed."""
 
     def __init__(self, program: Iterable[str] = _NFT) -> None:
         self._program = tuple(program)
 
     def put(self, fences: Ruleset) -> None:
-        """Makes the frame unless it is there, and changes what is in it: everybody's fences at once, or nobody's."""
+        """Creates the frame if it is missing, and switches all pods to the new rules atomically."""
         present = self.chains()
         if frame_mark() not in present:
             present = []

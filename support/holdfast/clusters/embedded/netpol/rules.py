@@ -1,4 +1,4 @@
-"""What policies permit one pod, as matches in the words of nftables: the semantics of networking.k8s.io/v1.
+"""Translates NetworkPolicies (networking.k8s.io/v1) into nftables matches for one pod.
 
 A pod that no policy of a direction selects is free in it. One that is selected may do what any rule of any of these
 policies permits, and nothing else.
@@ -49,7 +49,7 @@ class Rules:
 
     def _matches(self, rule: Json, namespace: str, pod: Pod, direction: Direction) -> Iterator[str]:
         word, side = _SIDE[direction]
-        peers = rule.get(word) or None  # absent and empty both mean: everybody
+        peers = rule.get(word) or None  # absent or empty: all peers
         ports = rule.get("ports") or None  # absent and empty both mean: every port of every protocol
         where = _address_match(side, self._networks(peers, namespace))
         if where is None:
@@ -63,7 +63,7 @@ class Rules:
         if direction == "Ingress":  # a name means a port of the pod itself
             numbers += [(_protocol(port), found) for port in named for found in _named(pod, port)]
         yield from (f"{where} {match}".strip() for match in _port_matches(numbers))
-        if direction == "Egress":  # a name means a port of whoever is talked to
+        if direction == "Egress":  # a named port is one of the destination pod
             yield from self._named_elsewhere(named, peers, namespace)
 
     def _named_elsewhere(self, named: Iterable[Json], peers: Sequence[Json] | None, namespace: str) -> Iterator[str]:
@@ -93,7 +93,7 @@ class Rules:
             return False
         if by_namespace is None:
             near = pod.namespace == namespace
-        else:  # a namespace that has not been told yet is nobody's: no one is let in on a guess
+        else:  # a namespace that is not known yet matches no selector
             labels = self.cluster.namespaces.get(pod.namespace)
             near = labels is not None and selects(by_namespace, labels)
         return near and (by_pod is None or selects(by_pod, pod.labels))

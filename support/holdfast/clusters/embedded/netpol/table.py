@@ -1,12 +1,11 @@
-"""The table of nftables: a frame that never changes, and in it the chains of the pods, which follow the policies.
+"""The nftables table: a fixed frame, and per-pod chains that follow the NetworkPolicies.
 
-Whatever is not permitted is dropped, also what comes from or goes to an address that nobody has explained yet.
+Anything not permitted is dropped, including traffic from or to an address of no known pod.
 
-Nobody is kept out while the fences are replaced, either. Linux takes rules in one step: a packet meets all the old
-ones or all the new ones. It does not do so with what is in a set or a map: for a moment a packet may find a new one
-empty. So a change has two steps. The first adds chains with their sets, to which no packet comes yet; the second
-replaces the one rule by which each pod is led to its chain. No policy touches the maps: they lead from a pod's address
-to that rule, as long as there is the pod.
+An update must not drop permitted traffic either. Linux swaps rules atomically, but not the contents of sets and maps: a
+packet may briefly find a new one empty. So an update has two steps. The first adds chains with their sets, not yet
+referenced; the second replaces the one rule that sends each pod to its chain. Policies never change the maps, which
+lead from a pod's address to that rule for the pod's lifetime.
 """
 
 from __future__ import annotations
@@ -19,11 +18,10 @@ from .model import Cluster, Pod
 from .rules import Direction, Rules
 
 TABLE = "inet holdfast_fences"
-# Packets of pods pass `forward`, or `input` when they are for the machine itself; what the machine itself sends to its
-# pods, the kubelet's probes among it, passes neither. Pods hang on interfaces called veth. Kube-proxy has put the pod's
-# address in the place of the Service's before. IPv6 is in no map and so is dropped.
-# Whoever opens a connection is judged, whatever the kernel remembers: one that ended in silence (a frozen server, a
-# lost machine) counts as established for days, and would let in the next one that comes from the same port.
+# Pod traffic passes `forward`, or `input` if it is for the node; traffic from the node to its pods, such as kubelet
+# probes, passes neither. Pods are on veth interfaces, and kube-proxy has already DNATed Service addresses. IPv6 is in
+# no map and so is dropped. Every SYN is checked, whatever conntrack says: a connection that died silently (a frozen
+# server, a lost node) stays established for days, and would admit the next one from the same port.
 FRAME = f"""\
 table {TABLE} {{
     map sending {{ type ipv4_addr : verdict; }}
@@ -67,7 +65,7 @@ _LED = {"sending": "sends_", "receiving": "receives_"}  # map -> beginning of th
 
 @dataclass(frozen=True)
 class Ruleset:
-    """What the pods of one machine may do: verdicts by address, and the chains that they lead to."""
+    """What the pods of one node may do: verdicts by address, and the chains that they lead to."""
 
     sending: Mapping[str, str] = field(default_factory=dict)
     receiving: Mapping[str, str] = field(default_factory=dict)
@@ -82,7 +80,7 @@ class Ruleset:
         return _commands(lines)
 
     def replacement(self, present: Collection[str]) -> str:
-        """The commands that lead every pod to its new chain and remove what nobody needs any more."""
+        """The commands that switch every pod to its new chain and delete unused chains."""
         lines = [*_lead("sending", self.sending, present), *_lead("receiving", self.receiving, present)]
         left = {name for name in present if name.startswith(("from_", "to_"))} - set(self.chains)
         return _commands([*lines, *(f"delete chain {TABLE} {name}" for name in sorted(left))])
@@ -114,15 +112,15 @@ def frame_mark() -> str:
 
 
 def new_frame() -> str:
-    """The commands that make the frame, in the place of another one that may be there; nobody may pass it yet."""
+    """The commands that replace the table with an empty frame, which drops all pod traffic."""
     return f"add table {TABLE}\ndelete table {TABLE}\n{FRAME}add chain {TABLE} {frame_mark()}\n"
 
 
 def render(cluster: Cluster, node: str, here: Mapping[str, str]) -> Ruleset:
-    """The fences of the pods on one machine; `here` tells the uid of the pod behind each address on it.
+    """The rules for the pods of one node; `here` maps each address on it to a pod uid.
 
-    A pod that the API does not know, or whose address it gives to another one too, stays closed: who is told of that
-    address elsewhere would take the one for the other.
+    A pod that the API does not know, or whose address it also gives to another pod, stays blocked: other nodes would
+    mistake the one for the other.
     """
     rules = Rules(cluster, _addresses(cluster, node, here))
     sending: dict[str, str] = {}
@@ -138,7 +136,7 @@ def render(cluster: Cluster, node: str, here: Mapping[str, str]) -> Ruleset:
 
 
 def _addresses(cluster: Cluster, node: str, here: Mapping[str, str]) -> dict[str, str]:
-    """Addresses by uid: of the machine's own pods as the machine knows them, of all others as the API tells."""
+    """Addresses by uid: of the node's own pods as the node knows them, of all others as the API tells."""
     elsewhere = {uid: pod.address for uid, pod in cluster.pods.items() if pod.node != node and pod.address}
     return elsewhere | {uid: address for address, uid in here.items() if uid in cluster.pods}
 
@@ -149,7 +147,7 @@ def _claimed_by_another(cluster: Cluster, own: Pod, node: str, address: str) -> 
 
 
 def _verdict(rules: Rules, pod: Pod, direction: Direction, chains: dict[str, tuple[str, ...]]) -> str:
-    # Who may send must be let in by the receiver, too.
+    # Permitted egress must also pass the receiver's ingress rules.
     permitted, prefix = ("goto landed", "from") if direction == "Egress" else ("accept", "to")
     matches = rules.permits(pod, direction)
     if matches is None:
