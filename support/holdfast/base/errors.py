@@ -37,5 +37,10 @@ class Refusal(Exception):
         self.exit_code = exit_code
 
 
+def unsafe_target(sentence: str, remedy: str) -> Refusal:
+    """The Refusal of a fault that is not safe to inject."""
+    return Refusal(sentence, remedy, ExitCode.UNSAFE_TARGET)
+
+
 class Skipped(Exception):
     """A step has found that its scenario cannot be run here, before it has done harm. The text is the reason."""

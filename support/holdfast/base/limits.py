@@ -14,12 +14,8 @@ from holdfast.base.settings import settings_from
 class Limits:
     """Timeouts in seconds. HOLDFAST_PATIENCE multiplies them for a slow host."""
 
-    connect: float = (
-        1.5  # an API server answers in milliseconds; a refusal must come within 5 s, of which starting takes 3
-    )
+    connect: float = 1.5  # a refusal must come within 5 s, of which startup takes 3
     observer_ready: float = 240.0  # first install: the nodes pull the image, about 400 MB
-    shop_answer: float = 12.0  # one call to the shop: its own database deadline of 10 s and 2 s of travel
-    short_answer: float = 5.0  # one SQL, Redis or HTTP question that is answered from memory
     at_rest: float = 15.0  # until labels and streams have settled after whatever came before
     steady: float = 3.0  # for which it must stay so: labels that two writers set in turn change every two seconds
     command: float = 15.0  # one command in a container; a management command starts the application first

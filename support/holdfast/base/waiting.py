@@ -135,7 +135,7 @@ def eventually(
     After the deadline one last poll decides. Raises Broken with the timeline, or Unknown if every poll failed or the
     last came too late to say anything about the deadline.
     """
-    look: _Look[T] = _Look(observe, matcher, retrying, clock)
+    look: _Poller[T] = _Poller(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
     wait = pause or _growing_pause(clock)
     while not deadline.over:
@@ -170,7 +170,7 @@ def throughout(
     Raises Broken at the first sight that does not match. An observation that fails ends the wait with its own
     exception: what could not be seen was not seen to hold.
     """
-    look: _Look[T] = _Look(observe, matcher, (), clock)
+    look: _Poller[T] = _Poller(observe, matcher, (), clock)
     deadline = Deadline(during, clock)
     while True:
         last = deadline.over
@@ -207,7 +207,7 @@ def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
     return wait
 
 
-class _Look(Generic[T]):
+class _Poller(Generic[T]):
     """Observations of one wait: the last good one, the last error, and the timeline of both."""
 
     def __init__(

@@ -5,16 +5,6 @@ from __future__ import annotations
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.http import Answer
 
-# Common error codes, explained; any other code is shown as it is.
-_CAUSES = {
-    "database_read_only": "application is connected to a follower: read-only transaction",
-    "database_unavailable": "application has no answer from its database",
-    "cache_unavailable": "application has no answer from its cache",
-    "busy": "application instance is busy with other calls",
-    "shop_unavailable": "no application instance answers the front",
-    "internal": "application failed with an error of its own",
-}
-
 
 def cause_of(answer: Answer) -> str:
     """Why an answer is not the good one, from what it says itself."""
@@ -25,9 +15,12 @@ def cause_of(answer: Answer) -> str:
     code = str(answer.told("error") or "")
     if code:
         reason = answer.told("reason")
-        known = _CAUSES.get(code, code)
-        return known + (f' (the answer says "{reason}")' if reason else "")
+        return code + (f' (the answer says "{reason}")' if reason else "")
     return f"the answer says {answer.text[:200]!r}"  # enough of any other refusal
+
+
+def _wrong_status(answer: Answer) -> str:
+    return f"{answer.method} {answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"
 
 
 def answered(status: int, *others: int) -> ComplaintMatcher[Answer]:
@@ -35,9 +28,7 @@ def answered(status: int, *others: int) -> ComplaintMatcher[Answer]:
     wanted = (status, *others)
 
     def complaints(answer: Answer) -> list[str]:
-        if answer.status in wanted:
-            return []
-        return [f"{answer.method} {answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"]
+        return [] if answer.status in wanted else [_wrong_status(answer)]
 
     return without_complaints(f"an answer {' or '.join(map(str, wanted))}", complaints)
 
@@ -47,7 +38,7 @@ def answered_within(status: int, seconds: float) -> ComplaintMatcher[Answer]:
 
     def complaints(answer: Answer) -> list[str]:
         if answer.status != status:
-            return [f"{answer.method} {answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"]
+            return [_wrong_status(answer)]
         return [f"the answer took {answer.seconds:.2f} s"] if answer.seconds > seconds else []
 
     return without_complaints(f"an answer {status} within {seconds:g} s", complaints)
@@ -58,7 +49,7 @@ def tells(**wanted: object) -> ComplaintMatcher[Answer]:
 
     def complaints(answer: Answer) -> list[str]:
         if not 200 <= answer.status < 300:  # the statuses that mean "done"
-            return [f"{answer.method} {answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"]
+            return [_wrong_status(answer)]
         return [
             f"{name} is {answer.told(name)!r} instead of {value!r}"
             for name, value in wanted.items()

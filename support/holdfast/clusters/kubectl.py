@@ -53,9 +53,7 @@ def run(platform: ClusterProvider, arguments: Sequence[str], *, stdin: str | Non
             check=False,
         )
     except subprocess.TimeoutExpired as late:
-        raise CommandFailed(
-            command, 124, f"no answer within {late.timeout:.0f} s"
-        ) from late  # 124: as timeout(1) says it
+        raise CommandFailed(command, 124, f"no answer within {late.timeout:.0f} s") from late  # as timeout(1)
     if done.returncode != 0:
         raise CommandFailed(command, done.returncode, done.stderr or done.stdout)
     return done.stdout

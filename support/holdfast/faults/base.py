@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, runtime_checkable
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults import intents
 from holdfast.faults.guards import Guards, Reach
@@ -20,7 +20,7 @@ from holdfast.kube.rbac import Permission
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.observer import OWN_IMAGE
 
-_MENDED_AFTER_S = 10.0  # grace period after a fault expires, before the janitor reverts it
+_JANITOR_GRACE_S = 10.0  # grace period after a fault expires, before the janitor reverts it
 _AT_ONCE_S = 1.0  # seconds in which most faults are injected
 
 
@@ -155,7 +155,7 @@ class FaultRunner:
             original = fault.precheck(self._cluster)
         except NotFound as error:
             sentence = f"The fault's target does not exist: {fault.target}."
-            raise Refusal(sentence, "List the pods again.", ExitCode.UNSAFE_TARGET) from error
+            raise unsafe_target(sentence, "List the pods again.") from error
         if isinstance(fault, Armed):
             fault.arm(self._cluster, self._image)
         number = next(self._numbers)
@@ -165,7 +165,7 @@ class FaultRunner:
             kind=fault.kind,
             target=fault.target,
             original=original,
-            seconds=fault.seconds + _MENDED_AFTER_S,
+            seconds=fault.seconds + _JANITOR_GRACE_S,
             remedies=fault.remedies(),
         )
         begun = SYSTEM_CLOCK.now()
@@ -174,15 +174,15 @@ class FaultRunner:
         try:
             for marker in marking:
                 marker.mark(marks[0])  # no verdict is possible without this mark, so a failure aborts the fault
-            with self._unless_put_back(fault):
+            with self._unless_reverted(fault):
                 fault.inject(self._cluster)
             _mark(marking, marks[1])
             took = SYSTEM_CLOCK.now() - begun
             # A patch has no timer of its own and lasts from now, so the janitor would revert it too early.
             if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
                 intents.postpone(self._cluster, intent, took)
-            _refuse_put_back(self._undone(fault))  # then there is no proof to wait for
-            with self._unless_put_back(fault):
+            _refuse_reverted(self._undone(fault))  # then there is no proof to wait for
+            with self._unless_reverted(fault):
                 proof = fault.verify_injected(self._cluster, within)
         except BaseException:
             self._undo(fault, intent.name)
@@ -194,17 +194,17 @@ class FaultRunner:
     def demand_effect(self) -> None:
         """Raises Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
         for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
-            _refuse_put_back(self._undone(injection.fault))
+            _refuse_reverted(self._undone(injection.fault))
 
     @contextlib.contextmanager
-    def _unless_put_back(self, fault: Fault) -> Iterator[None]:
+    def _unless_reverted(self, fault: Fault) -> Iterator[None]:
         """Turns FaultFailed into a Refusal if another actor has reverted the fault."""
-        until = SYSTEM_CLOCK.now() + fault.seconds + _MENDED_AFTER_S  # from then on it may have been the janitor
+        until = SYSTEM_CLOCK.now() + fault.seconds + _JANITOR_GRACE_S  # from then on it may have been the janitor
         try:
             yield
         except FaultFailed:
             if SYSTEM_CLOCK.now() < until:
-                _refuse_put_back(self._undone(fault))
+                _refuse_reverted(self._undone(fault))
             raise
 
     def _undone(self, fault: Fault) -> list[str]:
@@ -228,11 +228,8 @@ class FaultRunner:
         seen: list[str] = []
         with contextlib.ExitStack() as stack:
             for injection in self.open:
-                stack.callback(self._end_into, seen, injection, within)
+                stack.callback(lambda one: seen.append(self.end(one, within=within)), injection)
         return seen
-
-    def _end_into(self, seen: list[str], injection: Injection, within: float) -> None:
-        seen.append(self.end(injection, within=within))
 
     def _undo(self, fault: Fault, intent: str) -> None:
         """After a failed injection: best effort now; the intent stays for the janitor when even that fails."""
@@ -257,7 +254,7 @@ def _mark(marking: Sequence[Marker], name: str) -> None:
             marker.mark(name)
 
 
-def _refuse_put_back(names: Sequence[str]) -> None:
+def _refuse_reverted(names: Sequence[str]) -> None:
     if names:
         raise Refusal(
             f"Not judged: somebody else has put {names[0]} back, as GitOps does.",

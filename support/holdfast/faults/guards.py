@@ -5,17 +5,15 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, unsafe_target
 from holdfast.faults import intents
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission, lacking
 from holdfast.kube.workloads import Workload, claims_of, instances, is_finished, is_ready, restarted_again, takes_pods
 from holdfast.observer.install import NAMESPACE
-
-Json = dict[str, Any]
 
 _LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
 _MOST_OPEN = 4  # concurrent faults of one run; no shipped scenario needs more
@@ -78,9 +76,7 @@ class Guards:
             self._right_namespace(namespace)
             self._rights(_BOOKKEEPING)
         except ApiError as error:
-            raise Refusal(
-                f"The cluster and namespace could not be verified ({error}).", "", ExitCode.UNSAFE_TARGET
-            ) from error
+            raise unsafe_target(f"The cluster and namespace could not be verified ({error}).", "") from error
 
     def _ask(self, namespace: str, rights: Sequence[Permission], alongside: bool, reach: Reach) -> None:
         self._right_cluster()
@@ -90,15 +86,15 @@ class Guards:
         self._bounded(reach)
         self._rights([*_BOOKKEEPING, *rights])
         self._nothing_open(alongside, reach)
-        self._mended_by_somebody(alongside)
+        self._janitor_ready(alongside)
         home = namespace or self.system  # what is on a node is looked at where the system lives
         own = {word: instances(self.cluster, home, part) for word, part in self.parts.items()}
-        self._data_stays(home)
+        self._no_terminating_claims(home)
         hit = _hit(own, reach) if reach.pods or not reach.target else own
         self._nothing_paused(home, list(hit))
-        self._come_back([pod for pods in hit.values() for pod in pods])
+        self._not_cordoned([pod for pods in hit.values() for pod in pods])
         if namespace and not alongside:
-            self._whole(namespace, own)
+            self._healthy(namespace, own)
         self._blast_radius(reach, own)
 
     def _right_cluster(self) -> None:
@@ -112,43 +108,36 @@ class Guards:
             return
         found = self.cluster.get("namespaces", "kube-system")["metadata"]["uid"]
         if found != self.fingerprint:
-            raise Refusal(
+            raise unsafe_target(
                 f"This is another cluster than the profile was written for (its kube-system has uid {found}).",
                 "Check the kubeconfig, or correct cluster.fingerprint in the profile.",
-                ExitCode.UNSAFE_TARGET,
             )
 
     def _right_namespace(self, namespace: str) -> None:
         if namespace in self._protected or namespace.startswith("kube-"):
-            raise Refusal(
+            raise unsafe_target(
                 f"Nothing is ever broken in the namespace {namespace}.",
                 "Let the system under test live in a namespace of its own.",
-                ExitCode.UNSAFE_TARGET,
             )
         if self.system and namespace != self.system:
-            raise Refusal(
+            raise unsafe_target(
                 f"The system under test lives in {self.system}, not in {namespace}.",
                 "Correct cluster.namespace in the profile, or leave the other namespace alone.",
-                ExitCode.UNSAFE_TARGET,
             )
         label, _, value = self.opt_in.partition("=")
         try:
             body = self.cluster.get("namespaces", namespace)
         except NotFound as error:
-            raise Refusal(
+            raise unsafe_target(
                 f"There is no namespace {namespace}.",
                 "Deliver the system first, or correct cluster.namespace in the profile.",
-                ExitCode.UNSAFE_TARGET,
             ) from error
         if "deletionTimestamp" in body["metadata"]:
-            raise Refusal(
-                f"The namespace {namespace} is being removed.", "Deliver the system first.", ExitCode.UNSAFE_TARGET
-            )
+            raise unsafe_target(f"The namespace {namespace} is being removed.", "Deliver the system first.")
         if not label or body["metadata"].get("labels", {}).get(label) != value:
-            raise Refusal(
+            raise unsafe_target(
                 f"The namespace {namespace} has not agreed to faults.",
                 f"If it is meant for tests: kubectl label namespace {namespace} {self.opt_in}",
-                ExitCode.UNSAFE_TARGET,
             )
 
     def _rights(self, rights: Sequence[Permission]) -> None:
@@ -163,15 +152,12 @@ class Guards:
     def _bounded(self, reach: Reach) -> None:
         """Limits the duration, and rejects duplicate targets."""
         if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= _LONGEST_S):
-            raise Refusal(
+            raise unsafe_target(
                 f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
                 f"Let it end after {_LONGEST_S:g} s at most.",
-                ExitCode.UNSAFE_TARGET,
             )
         if (reach.machines or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
-            raise Refusal(
-                f"An instance is named twice in {reach.target}.", "Name each of them once.", ExitCode.UNSAFE_TARGET
-            )
+            raise unsafe_target(f"An instance is named twice in {reach.target}.", "Name each of them once.")
 
     def _nothing_open(self, alongside: bool, reach: Reach) -> None:
         found = intents.read_all(self.cluster)
@@ -188,7 +174,7 @@ class Guards:
         if count >= _MOST_OPEN:
             raise Refusal(f"{count} faults are open already.", "End some of them first.", ExitCode.IN_THE_WAY)
 
-    def _mended_by_somebody(self, alongside: bool) -> None:
+    def _janitor_ready(self, alongside: bool) -> None:
         """The janitor must be able to revert the fault if this process dies."""
         if not self.watched:
             return
@@ -196,29 +182,26 @@ class Guards:
             self.cluster.get("leases", f"run-{self.run}", NAMESPACE)
             ready = self.cluster.get("deployments", "janitor", NAMESPACE).get("status", {}).get("readyReplicas", 0)
         except NotFound as error:
-            raise Refusal(
+            raise unsafe_target(
                 f"The janitor or this run's Lease is missing ({error}).",
                 "Start the run again: it installs the janitor and creates its Lease.",
-                ExitCode.UNSAFE_TARGET,
             ) from error
         if not ready and not alongside:
-            raise Refusal(
+            raise unsafe_target(
                 "The janitor, which reverts the faults of a dead run, is not ready.",
                 f"Look at it first: kubectl -n {NAMESPACE} describe deployment janitor",
-                ExitCode.UNSAFE_TARGET,
             )
 
-    def _data_stays(self, namespace: str) -> None:
+    def _no_terminating_claims(self, namespace: str) -> None:
         """A terminating PVC is deleted, with its data, as soon as its pod ends."""
         claims = self.cluster.list("persistentvolumeclaims", namespace)
         going = {body["metadata"]["name"] for body in claims if "deletionTimestamp" in body["metadata"]}
         pods = self.cluster.list("pods", namespace) if going else ()
         for pod in (pod for pod in pods if not is_finished(pod)):  # no fault ends one that has ended
             for claim in going.intersection(claims_of(pod).values()):
-                raise Refusal(
+                raise unsafe_target(
                     f"The claim {claim} is being removed: its data would go with the pod {pod['metadata']['name']}.",
                     f"Save the data and make a new claim for it: kubectl -n {namespace} describe pvc {claim}",
-                    ExitCode.UNSAFE_TARGET,
                 )
 
     def _nothing_paused(self, namespace: str, words: Sequence[str]) -> None:
@@ -227,34 +210,32 @@ class Guards:
             if body["metadata"]["name"] in names:
                 refuse_paused(body, namespace)
 
-    def _come_back(self, pods: Sequence[Json]) -> None:
+    def _not_cordoned(self, pods: Sequence[Json]) -> None:
         """A pod lost on a cordoned node may stay Pending: it cannot return there, and may fit nowhere else."""
         nodes = self.cluster.list("nodes") if pods else ()
         cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}
         for pod in pods:
             machine = pod.get("spec", {}).get("nodeName")
             if machine in cordoned:
-                raise Refusal(
+                raise unsafe_target(
                     f"The node {machine} is cordoned, so {pod['metadata']['name']} might not come back.",
                     f"End its maintenance first: kubectl uncordon {machine}",
-                    ExitCode.UNSAFE_TARGET,
                 )
 
-    def _whole(self, namespace: str, own: Mapping[str, Sequence[Json]]) -> None:
+    def _healthy(self, namespace: str, own: Mapping[str, Sequence[Json]]) -> None:
         """The system must be healthy, or earlier damage would be attributed to this fault.
 
         Other workloads in the namespace are ignored.
         """
         if self.parts and not any(own.values()):
-            raise Refusal(f"There is nothing in {namespace}.", "Deliver the system first.", ExitCode.UNSAFE_TARGET)
+            raise unsafe_target(f"There is nothing in {namespace}.", "Deliver the system first.")
         for pod in (pod for pods in own.values() for pod in pods if not is_ready(pod)):
             name, leaving = pod["metadata"]["name"], "deletionTimestamp" in pod["metadata"]
-            raise Refusal(
+            raise unsafe_target(
                 f"The pod {name} in {namespace} is {'still on its way out' if leaving else 'not ready already'}.",
                 f"Wait until it is gone: kubectl -n {namespace} wait --for=delete pod/{name}"
                 if leaving
                 else f"Look at it first: kubectl -n {namespace} describe pod {name}",
-                ExitCode.UNSAFE_TARGET,
             )
         names = {part.name for part in self.parts.values()}
         for kind in _WORKLOADS:
@@ -268,54 +249,47 @@ class Guards:
         behind = status.get("observedGeneration", 0) < workload["metadata"].get("generation", 0)
         if status.get("readyReplicas", 0) < wanted or behind:
             name = workload["metadata"]["name"]
-            raise Refusal(
+            raise unsafe_target(
                 f"{name} in {namespace} has {status.get('readyReplicas', 0)} of {wanted} instances"
                 f"{', and a change is under way' if behind else ''}.",
                 f"Look at it first: kubectl -n {namespace} describe {kind} {name}",
-                ExitCode.UNSAFE_TARGET,
             )
 
     def _blast_radius(self, reach: Reach, own: Mapping[str, Sequence[Json]]) -> None:
         """Only pods of the profile's workloads may be hit, and all pods of one only if `destructive`."""
         if reach.machines and not self.destructive:
-            raise Refusal(
+            raise unsafe_target(
                 f"The profile does not allow node faults ({', '.join(reach.machines)}).",
                 "Leave out lacks.destructive in the profile where the cluster is for tests.",
-                ExitCode.UNSAFE_TARGET,
             )
         if reach.target and not (reach.machines or reach.pods or self.destructive):
-            raise Refusal(
+            raise unsafe_target(
                 f"The fault names no pods: {reach.target}; and the profile forbids destructive faults.",
                 "Leave out lacks.destructive in the profile where the system is for tests.",
-                ExitCode.UNSAFE_TARGET,
             )
         known = {pod["metadata"]["name"] for pods in own.values() for pod in pods}
         for namespace, name in reach.pods if self.parts else ():
             if name not in known:
-                self._refuse_stranger(namespace, name)
+                self._refuse_foreign_pod(namespace, name)
         for word in () if self.destructive else _hit(own, reach):
-            if not any(self._lives(pod) and not _is_hit(pod, reach) for pod in own[word]):
-                raise Refusal(
+            if not any(self._is_stable(pod) and not _is_hit(pod, reach) for pod in own[word]):
+                raise unsafe_target(
                     f"Nothing of the part {word} would be left, and the profile does not allow that.",
                     "Leave out lacks.destructive in the profile where the system is for tests.",
-                    ExitCode.UNSAFE_TARGET,
                 )
 
-    def _lives(self, pod: Json) -> bool:
+    def _is_stable(self, pod: Json) -> bool:
         """A crash-looping pod is Ready for moments only, and does not count."""
         return is_ready(pod) and all(one.until <= self.cluster.now() for one in restarted_again(pod["status"]))
 
-    def _refuse_stranger(self, namespace: str, name: str) -> None:
+    def _refuse_foreign_pod(self, namespace: str, name: str) -> None:
         try:
             self.cluster.get("pods", name, namespace)
         except NotFound as error:
-            raise Refusal(
-                f"There is no pod {name} in {namespace}.", "List the pods again.", ExitCode.UNSAFE_TARGET
-            ) from error
-        raise Refusal(
+            raise unsafe_target(f"There is no pod {name} in {namespace}.", "List the pods again.") from error
+        raise unsafe_target(
             f"The pod {name} in {namespace} belongs to no part of the system.",
             "Name its workload in the profile, or leave the pod alone.",
-            ExitCode.UNSAFE_TARGET,
         )
 
 
@@ -333,11 +307,7 @@ def refuse_paused(deployment: Json, namespace: str) -> None:
     """Raises Refusal for a paused Deployment, which would never roll out a change."""
     name = deployment["metadata"]["name"]
     if deployment["spec"].get("paused"):
-        raise Refusal(
-            f"{name} is paused.",
-            f"Resume it: kubectl -n {namespace} rollout resume deployment/{name}",
-            ExitCode.UNSAFE_TARGET,
-        )
+        raise unsafe_target(f"{name} is paused.", f"Resume it: kubectl -n {namespace} rollout resume deployment/{name}")
 
 
 def refuse_control_plane(cluster: Cluster, machine: str) -> None:
@@ -345,17 +315,15 @@ def refuse_control_plane(cluster: Cluster, machine: str) -> None:
     nodes = {node["metadata"]["name"]: node for node in cluster.list("nodes")}
     remedy = f"There are {', '.join(sorted(nodes))}."
     if machine not in nodes:
-        raise Refusal(f"There is no node {machine}.", remedy, ExitCode.UNSAFE_TARGET)
+        raise unsafe_target(f"There is no node {machine}.", remedy)
     if "node-role.kubernetes.io/control-plane" in nodes[machine]["metadata"].get("labels", {}):
-        raise Refusal(
+        raise unsafe_target(
             f"The node {machine} carries the control plane: with it gone, nothing could be observed or reverted.",
             "Move what is to be hit to another node first.",
-            ExitCode.UNSAFE_TARGET,
         )
     away = [name for name, node in nodes.items() if not takes_pods(node)]
     if away:
-        raise Refusal(
+        raise unsafe_target(
             f"The node {away[0]} is not ready already, or cordoned.",
             "Wait until all nodes are Ready and schedulable: kubectl get nodes",
-            ExitCode.UNSAFE_TARGET,
         )

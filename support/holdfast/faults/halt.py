@@ -15,10 +15,10 @@ _ENDS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an inte
 
 def halt(cluster: Cluster, platform: ClusterProvider) -> list[str]:
     """Reverts open faults and deletes their intents; returns a line for each. A failed revert keeps its intent."""
-    return [_mend(cluster, platform.node_faults, intent) for intent in intents.read_all(cluster)]
+    return [_revert(cluster, platform.node_faults, intent) for intent in intents.read_all(cluster)]
 
 
-def _mend(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> str:
+def _revert(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> str:
     what = f"{intent.kind} at {intent.target} (run {intent.run})"
     try:
         done = [_apply(cluster, node_faults, remedy) for remedy in intent.remedies]
@@ -40,7 +40,7 @@ def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> 
         getattr(node_faults, remedy.end)(remedy.machine)
         return True, f"{remedy.end} {remedy.machine}"
     if isinstance(remedy, ByPatch):
-        return _put_back(cluster, remedy)
+        return _patch(cluster, remedy)
     return _command(cluster, remedy)
 
 
@@ -59,7 +59,7 @@ def _command(cluster: Cluster, remedy: InContainer) -> tuple[bool, str]:
     return True, f"{remedy.pod} goes on"
 
 
-def _put_back(cluster: Cluster, remedy: ByPatch) -> tuple[bool, str]:
+def _patch(cluster: Cluster, remedy: ByPatch) -> tuple[bool, str]:
     try:
         found = cluster.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]["uid"]
     except NotFound:

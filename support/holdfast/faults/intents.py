@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any
 
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.kinds import kind_of
 from holdfast.observer.install import NAMESPACE
-
-Json = dict[str, Any]
 
 INTENT = "holdfast.dev/intent"
 RUN = "holdfast.dev/run"
@@ -35,14 +34,7 @@ class InContainer:
     command: Sequence[str]
 
     def data(self) -> Json:
-        return {
-            "by": "command",
-            "namespace": self.namespace,
-            "pod": self.pod,
-            "uid": self.uid,
-            "container": self.container,
-            "command": list(self.command),
-        }
+        return {"by": "command", **asdict(self)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,15 +75,7 @@ class ByPatch:
         return as_before and bool(body["metadata"]["uid"] == self.uid)
 
     def data(self) -> Json:
-        return {
-            "by": "patch",
-            "namespace": self.namespace,
-            "kind": self.kind,
-            "name": self.name,
-            "uid": self.uid,
-            "path": kind_of(self.kind).path(self.namespace, self.name),
-            "patch": list(self.patch),
-        }
+        return {"by": "patch", **asdict(self), "path": kind_of(self.kind).path(self.namespace, self.name)}
 
 
 def _at(body: Json, path: str) -> Any:

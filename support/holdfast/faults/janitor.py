@@ -13,7 +13,7 @@ from holdfast.profiles.observer import Source
 
 _HERE = Path(__file__).parent
 _NAME = "holdfast-janitor"
-_BLIND = "could not look: "  # as the agent logs it
+_POLL_FAILED = "could not look: "  # as the agent logs it
 _PACKAGES = ("websocket-client",)  # runs commands in containers
 WORKLOAD = Workload(
     "deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent.py", "janitor-agent", _PACKAGES
@@ -29,24 +29,24 @@ def ensure(cluster: Cluster, source: Source, system_namespace: str, within: floa
     try:
         WORKLOAD.ensure(cluster, source, within)
     except NotInstalled as error:
-        if blind := _why_blind(cluster):
+        if blind := _poll_error(cluster):
             raise NotInstalled(
                 f"The suite's janitor cannot read from the API server, so it could revert nothing ({blind}). "
                 f"Let the pods of the namespace {NAMESPACE} reach the API server: look at its NetworkPolicies and RBAC."
             ) from error
         raise
-    for body in [*_role(system_namespace), *(_looking_at_machines() if machines else [])]:
+    for body in [*_role(system_namespace), *(_node_reader() if machines else [])]:
         if not _there(cluster, body):
             cluster.apply(body)
 
 
-def _why_blind(cluster: Cluster) -> str:
+def _poll_error(cluster: Cluster) -> str:
     """The error in the janitor's last log line, if its last poll failed."""
     with contextlib.suppress(ApiError):
         for pod in cluster.list("pods", NAMESPACE, "holdfast.dev/role=janitor"):
             last = cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
-            if last.startswith(_BLIND):
-                return last.removeprefix(_BLIND)
+            if last.startswith(_POLL_FAILED):
+                return last.removeprefix(_POLL_FAILED)
     return ""
 
 
@@ -58,47 +58,32 @@ def _there(cluster: Cluster, body: dict[str, Any]) -> bool:
 
 def _role(namespace: str) -> list[dict[str, Any]]:
     """Role and RoleBinding to read and exec into pods and to patch workloads and NetworkPolicies."""
-    metadata = {"name": _NAME, "namespace": namespace, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
-    api = "rbac.authorization.k8s.io"
-    role = {
-        "apiVersion": f"{api}/v1",
-        "kind": "Role",
-        "metadata": metadata,
-        "rules": [
-            {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
-            # A command over a websocket is a GET for older API servers and needs "create" in newer ones.
-            {"apiGroups": [""], "resources": ["pods/exec"], "verbs": ["get", "create"]},
-            # To restore pod templates and replica counts.
-            {"apiGroups": ["apps"], "resources": ["deployments", "statefulsets"], "verbs": ["get", "patch"]},
-            # To end network partitions.
-            {"apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["get", "patch"]},
-        ],
-    }
-    binding = {
-        "apiVersion": f"{api}/v1",
-        "kind": "RoleBinding",
-        "metadata": metadata,
-        "roleRef": {"apiGroup": api, "kind": "Role", "name": _NAME},
-        "subjects": [{"kind": "ServiceAccount", "name": "janitor", "namespace": NAMESPACE}],
-    }
-    return [role, binding]
+    rules = [
+        {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
+        # A command over a websocket is a GET for older API servers and needs "create" in newer ones.
+        {"apiGroups": [""], "resources": ["pods/exec"], "verbs": ["get", "create"]},
+        # To restore pod templates and replica counts.
+        {"apiGroups": ["apps"], "resources": ["deployments", "statefulsets"], "verbs": ["get", "patch"]},
+        # To end network partitions.
+        {"apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["get", "patch"]},
+    ]
+    return _granted("Role", rules, namespace=namespace)
 
 
-def _looking_at_machines() -> list[dict[str, Any]]:
+def _node_reader() -> list[dict[str, Any]]:
     """ClusterRole and binding to read nodes: a node fault's intent is deleted when the node is Ready again."""
-    metadata = {"name": _NAME, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
+    return _granted("ClusterRole", [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}])
+
+
+def _granted(kind: str, rules: list[dict[str, list[str]]], **where: str) -> list[dict[str, Any]]:
+    """A Role or ClusterRole, and its binding to the janitor's service account."""
+    metadata = {"name": _NAME, **where, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
     api = "rbac.authorization.k8s.io"
-    role = {
-        "apiVersion": f"{api}/v1",
-        "kind": "ClusterRole",
-        "metadata": metadata,
-        "rules": [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}],
-    }
     binding = {
         "apiVersion": f"{api}/v1",
-        "kind": "ClusterRoleBinding",
+        "kind": f"{kind}Binding",
         "metadata": metadata,
-        "roleRef": {"apiGroup": api, "kind": "ClusterRole", "name": _NAME},
+        "roleRef": {"apiGroup": api, "kind": kind, "name": _NAME},
         "subjects": [{"kind": "ServiceAccount", "name": "janitor", "namespace": NAMESPACE}],
     }
-    return [role, binding]
+    return [{"apiVersion": f"{api}/v1", "kind": kind, "metadata": metadata, "rules": rules}, binding]

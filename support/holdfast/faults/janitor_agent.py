@@ -78,7 +78,7 @@ class Janitor:
     now: Callable[[], float] = time.monotonic
     say: Callable[[str], None] = lambda line: print(line, flush=True)  # noqa: T201 (its log)
     _seen: dict[str, tuple[str, float]] = field(default_factory=dict)
-    _stilled: set[tuple[str, str]] = field(default_factory=set)  # dead runs, and the observers that know it
+    _stopped: set[tuple[str, str]] = field(default_factory=set)  # dead runs, and the observers that know it
 
     def look(self) -> None:
         """One poll: reverts what is due. Raises OSError if the API server does not answer."""
@@ -91,17 +91,17 @@ class Janitor:
             if quiet >= SILENT_S or left <= 0:
                 why = "its run is gone" if self._dead(run, silent) else "its time is over"
                 try:
-                    self._mend(intent, why, left, quiet >= SILENT_S + NOTICED_S or left <= -NOTICED_S)
+                    self._revert(intent, why, left, quiet >= SILENT_S + NOTICED_S or left <= -NOTICED_S)
                 except TROUBLE as error:  # the other intents must not wait for this one
                     self.say(f"{intent['metadata']['name']}: not reverted, will be tried again: {error!r}")
         runs = {intent["metadata"].get("labels", {}).get("holdfast.dev/run", "") for intent in intents}
         # After the reverting, which must not wait for an observer that does not answer.
-        untold = self._still(
+        unreached = self._stop_probes(
             {run for run in [*runs, *(name.removeprefix("run-") for name in silent)] if self._dead(run, silent)}
         )
         for name, seconds in silent.items():
             # The Lease is the last trace of the run: keep it while an observer still has to be told.
-            waits = name.removeprefix("run-") in untold and seconds < SILENT_S + PLATFORM_S
+            waits = name.removeprefix("run-") in unreached and seconds < SILENT_S + PLATFORM_S
             if seconds >= SILENT_S and name.removeprefix("run-") not in runs and not waits:
                 self.api.delete(f"{self._leases()}/{name}")
                 self.say(f"{name}: silent for {seconds:.0f} s and nothing left to revert, removed")
@@ -110,12 +110,12 @@ class Janitor:
     def _dead(run: str, silent: Mapping[str, float]) -> bool:
         return silent.get(f"run-{run}", float("inf")) >= SILENT_S
 
-    def _still(self, dead: set[str]) -> set[str]:
+    def _stop_probes(self, dead: set[str]) -> set[str]:
         """Stops the probes and load Jobs of dead runs. Returns the runs for which an observer did not answer."""
-        untold: set[str] = set()
-        self._stilled = {(run, pod) for run, pod in self._stilled if run in dead}
+        unreached: set[str] = set()
+        self._stopped = {(run, pod) for run, pod in self._stopped if run in dead}
         if not dead:
-            return untold
+            return unreached
         jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
         for job in self.api.list(jobs, "holdfast.dev/role=load")[0]:
             if job["metadata"].get("labels", {}).get("holdfast.dev/run", "") in dead:
@@ -123,16 +123,16 @@ class Janitor:
         for pod in self.api.list(self._path("pods"), "holdfast.dev/role=observer")[0]:
             name = pod["metadata"]["name"]
             for run in sorted(dead):
-                stilled = (run, pod["metadata"]["uid"])
-                if stilled in self._stilled or not _is_ready(pod):
+                stopped = (run, pod["metadata"]["uid"])
+                if stopped in self._stopped or not _is_ready(pod):
                     continue
                 if problem := self.api.post(f"{self._path('pods')}/{name}:{OBSERVER_PORT}/proxy/stop", {"of": run}):
-                    untold.add(run)
+                    unreached.add(run)
                     self.say(f"run-{run} is gone, and {name} could not be told: {problem}")
                 else:
-                    self._stilled.add(stilled)
+                    self._stopped.add(stopped)
                     self.say(f"run-{run} is gone: {name} makes no further attempts for it")
-        return untold
+        return unreached
 
     def _silent_for(self) -> dict[str, float]:
         """Seconds since each Lease was last seen to change."""
@@ -145,7 +145,7 @@ class Janitor:
         self._seen = seen
         return {name: now - since for name, (_, since) in seen.items()}
 
-    def _mend(self, intent: Json, why: str, left: float, noticed: bool) -> None:
+    def _revert(self, intent: Json, why: str, left: float, noticed: bool) -> None:
         data, name = intent.get("data", {}), intent["metadata"]["name"]
         problems = []
         for remedy in json.loads(data.get("revert", "[]")):
@@ -154,7 +154,7 @@ class Janitor:
             elif remedy["by"] == "platform" and not self._is_over(remedy["machine"], left, noticed):
                 return  # the platform has armed the end itself; the record stays until the node is back
             elif remedy["by"] == "patch":
-                problems.append(self._put_back(remedy))
+                problems.append(self._patch(remedy))
         what = f"{name}: {data.get('kind')} at {data.get('target')}, {why}"
         failed = [problem for problem in problems if problem]
         if failed:
@@ -188,7 +188,7 @@ class Janitor:
             return None
         return _is_ready(node) if node else None
 
-    def _put_back(self, remedy: Mapping[str, Any]) -> str:
+    def _patch(self, remedy: Mapping[str, Any]) -> str:
         found = self.api.get(remedy["path"])
         if found is None or found["metadata"]["uid"] != remedy["uid"]:
             return ""  # another object of that name: it was never changed

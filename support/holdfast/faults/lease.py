@@ -5,15 +5,13 @@ from __future__ import annotations
 import contextlib
 import threading
 from collections.abc import Callable
-from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.observer.install import NAMESPACE
-
-Json = dict[str, Any]
 
 LABEL = "holdfast.dev/run-lease"
 _HALTED = "holdfast.dev/halted"  # annotation by which a run is told to stop
@@ -150,7 +148,7 @@ def stop_runs(cluster: Cluster) -> list[str]:
 
 def _lost(error: ApiError) -> Refusal:
     return Refusal(
-        f"Not judged: the cluster takes this run for dead and ends its faults, for it refused to renew its Lease ({error}).",
+        f"Not judged: the cluster takes this run for dead and ends its faults: its Lease was not renewed ({error}).",
         "Start it again, with credentials that last until its end.",
         ExitCode.MISSING_RIGHT,
     )

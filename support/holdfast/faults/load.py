@@ -52,10 +52,7 @@ class Rush:
         """The first requests have been made."""
         del cluster
 
-        def look(_: Deadline) -> str:
-            return self.load.held_up()
-
-        seen(look, equal_to(""), within, "The load must begin")
+        seen(lambda _: self.load.held_up(), equal_to(""), within, "The load must begin")
         return f"{self.load.name} makes requests"
 
     def revert(self, cluster: Cluster) -> None:

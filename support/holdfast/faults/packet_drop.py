@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to, greater_than
 
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.processes import InOneContainer, Place, container_state
-from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.processes import InOneContainer, Place, container_state, output_of
+from holdfast.faults.proof import seen
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 
@@ -40,10 +40,12 @@ class PacketsDropped(InOneContainer):
 
     def remedies(self) -> Sequence[Remedy]:
         place = self.place
-        return [InContainer(place.namespace, place.pod, self._uid, place.container, ["sh", "-c", self._opening])]
+        return [InContainer(place.namespace, place.pod, self._uid, place.container, ["sh", "-c", self._revert_script])]
 
     def inject(self, cluster: Cluster) -> None:
-        armed = f"setsid sh -c {shlex.quote(f'sleep {self.seconds:g}; {self._opening}')} </dev/null >/dev/null 2>&1 &"
+        armed = (
+            f"setsid sh -c {shlex.quote(f'sleep {self.seconds:g}; {self._revert_script}')} </dev/null >/dev/null 2>&1 &"
+        )
         rules = [f"-N {self._chain}", f"-A {self._chain} -j DROP", *(f"-I {rule}" for rule in self._rules)]
         self._run(cluster, "\n".join(["set -e", "command -v setsid", armed, *(f"iptables -w {one}" for one in rules)]))
 
@@ -59,7 +61,7 @@ class PacketsDropped(InOneContainer):
     def revert(self, cluster: Cluster) -> None:
         """Deletes the rules, unless the pod is gone."""
         with contextlib.suppress(NotFound):
-            self._run(cluster, self._opening)
+            self._run(cluster, self._revert_script)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         reason = f"{self.target} must be open"
@@ -73,14 +75,10 @@ class PacketsDropped(InOneContainer):
         return [f"{rule} -j {self._chain}" for rule in rules]
 
     @property
-    def _opening(self) -> str:
+    def _revert_script(self) -> str:
         """The script that deletes the rules. Idempotent."""
         rules = [f"-F {self._chain}", *(f"-D {rule}" for rule in self._rules), f"-X {self._chain}"]
         return "; ".join([*(f"iptables -w {one} 2>/dev/null" for one in rules), "true"])
 
     def _run(self, cluster: Cluster, script: str) -> str:
-        place = self.place
-        answer = cluster.exec(place.namespace, place.pod, ["sh", "-c", script], container=place.container)
-        if answer.code:
-            raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")
-        return answer.stdout.strip()
+        return output_of(cluster, self.place, ["sh", "-c", script]).strip()

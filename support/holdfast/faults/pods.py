@@ -7,14 +7,13 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import LeavesNothing
+from holdfast.faults.processes import demand_ready
 from holdfast.faults.proof import seen
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
-from holdfast.kube.workloads import is_ready
 
 # Grace period of a forced deletion. With 0 the API server forgets the pod at once, and a successor of the same name
 # could open files that the old one still writes. The processes get no more time either way.
@@ -42,10 +41,7 @@ class PodDeleted(LeavesNothing):
 
     def precheck(self, cluster: Cluster) -> str:
         pod = cluster.get("pods", self.pod, self.namespace)
-        if not is_ready(pod):
-            raise Refusal(
-                f"The pod {self.pod} is not ready already.", "Wait until the system is whole.", ExitCode.UNSAFE_TARGET
-            )
+        demand_ready(self.pod, pod)
         self._uid = pod["metadata"]["uid"]
         return f"uid {self._uid}"
 
@@ -61,7 +57,7 @@ class PodDeleted(LeavesNothing):
         return f"pod {self.pod} with uid {self._uid} is gone"
 
 
-_NOT_NOW = 429  # from a disruption budget, but also from API Priority and Fairness or a proxy
+_TOO_MANY_REQUESTS = 429  # from a disruption budget, but also from API Priority and Fairness or a proxy
 _BUDGET = "DisruptionBudget"  # the cause that tells them apart
 _UNDECIDED = "still being processed"  # with that cause, while the budget's status is behind its spec
 _THROTTLED_S = 15.0  # seconds for which an eviction is repeated; the API server asks for pauses of up to 10
@@ -94,25 +90,22 @@ class PodsEvicted(LeavesNothing):
     def precheck(self, cluster: Cluster) -> str:
         for name in self.pods:
             pod = cluster.get("pods", name, self.namespace)
-            if not is_ready(pod):
-                raise Refusal(
-                    f"The pod {name} is not ready already.", "Wait until the system is whole.", ExitCode.UNSAFE_TARGET
-                )
+            demand_ready(name, pod)
             self._uids[name] = pod["metadata"]["uid"]
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
 
     def inject(self, cluster: Cluster) -> None:
         """Evicts them in order. Raises FaultFailed if the API server keeps throttling."""
         for name in self.pods:
-            if self._ask(cluster, name):
+            if self._evict(cluster, name):
                 self._repeat(cluster, name)
 
-    def _ask(self, cluster: Cluster, name: str) -> str:
+    def _evict(self, cluster: Cluster, name: str) -> str:
         """The message of a 429 to retry; empty if the eviction was granted or refused by a PodDisruptionBudget."""
         try:
             cluster.evict(name, self.namespace)
         except ApiError as error:
-            if error.status != _NOT_NOW:
+            if error.status != _TOO_MANY_REQUESTS:
                 raise
             if _BUDGET not in error.causes or _UNDECIDED in error.causes[_BUDGET]:
                 return error.causes.get(_BUDGET) or str(error)
@@ -125,7 +118,7 @@ class PodsEvicted(LeavesNothing):
             f"The eviction of {name} is answered with 429, but not refused by a disruption budget. "
             "Run it again when the API server is less busy, or give this account a FlowSchema of higher priority"
         )
-        seen(lambda _: self._ask(cluster, name), equal_to(""), _THROTTLED_S, reason)
+        seen(lambda _: self._evict(cluster, name), equal_to(""), _THROTTLED_S, reason)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """No pod that was granted exists any more, and those that were refused are still there."""

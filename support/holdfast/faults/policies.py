@@ -4,25 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.clients.reachability import Outcome, Way, knock, try_ways
 from holdfast.faults.intents import ByPatch, Remedy
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
 
-Json = dict[str, Any]
-
 _KIND = "networkpolicies"
 _INGRESS = "/spec/ingress"
-_KNOCK_S = 2.0  # seconds for one new connection inside the cluster, which takes milliseconds
+_CONNECT_S = 2.0  # seconds for one new connection inside the cluster, which takes milliseconds
 _CLOSED_S = 15.0  # seconds until a changed policy holds everywhere; two are promised by the embedded platform
 _COMMAND_S = 10.0  # seconds for a command that ends connections
 
@@ -61,7 +59,7 @@ class PartsCutOff:
 
     @property
     def target(self) -> str:
-        return f"{_told(self.who)} from {_told(self.to_whom)} in {self.namespace}"
+        return f"{_selector(self.who)} from {_selector(self.to_whom)} in {self.namespace}"
 
     @property
     def namespace(self) -> str:
@@ -77,10 +75,9 @@ class PartsCutOff:
         policies = [_read(body, self.who) for body in found]
         self._policies = [one for one in policies if one.before != one.without]
         if not self._policies:
-            raise Refusal(
-                f"No NetworkPolicy has an ingress rule from {_told(self.who)} to {_told(self.to_whom)}.",
+            raise unsafe_target(
+                f"No NetworkPolicy has an ingress rule from {_selector(self.who)} to {_selector(self.to_whom)}.",
                 "This fault needs a NetworkPolicy that admits the traffic by podSelector.",
-                ExitCode.UNSAFE_TARGET,
             )
         closed = self._closed(cluster, try_all=True)
         if closed:
@@ -105,7 +102,7 @@ class PartsCutOff:
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         everywhere = len(self.places) * len(self.ways)
         seen(lambda _: len(self._closed(cluster)), equal_to(everywhere), within, "Every way must be closed")
-        return f"none of {everywhere} ways from {_told(self.who)} to {_told(self.to_whom)} is open"
+        return f"none of {everywhere} ways from {_selector(self.who)} to {_selector(self.to_whom)} is open"
 
     def revert(self, cluster: Cluster) -> None:
         """Restores the policies. Idempotent."""
@@ -119,7 +116,7 @@ class PartsCutOff:
             return self._closed(cluster, try_all=True)
 
         seen(look, equal_to([]), within, f"{self.target}: every way must be open again")
-        return f"{_told(self.who)} is let in again"
+        return f"{_selector(self.who)} is let in again"
 
     def _concerned(self, body: Json) -> bool:
         types = body["spec"].get("policyTypes") or ["Ingress"]
@@ -129,7 +126,7 @@ class PartsCutOff:
         """The blocked targets; with `try_all`, a target is open only if it answers in its own protocol."""
         trying, found = try_ways if try_all else knock, []
         for place in self.places:
-            tried = trying(cluster, place.namespace, place.pod, place.container, self.ways, _KNOCK_S)
+            tried = trying(cluster, place.namespace, place.pod, place.container, self.ways, _CONNECT_S)
             invalid = [one for one in tried if one.outcome is Outcome.INVALID]
             if invalid:
                 raise FaultFailed(f"{place}: {invalid[0]}")
@@ -171,5 +168,5 @@ def _replace(rules: Sequence[Json]) -> list[Json]:
     return [{"op": "replace", "path": _INGRESS, "value": list(rules)}]
 
 
-def _told(labels: Mapping[str, str]) -> str:
+def _selector(labels: Mapping[str, str]) -> str:
     return ",".join(f"{name}={value}" for name, value in labels.items())

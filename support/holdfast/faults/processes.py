@@ -5,23 +5,21 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from hamcrest import equal_to, not_
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.faults.scripts import Processes
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
-
-Json = dict[str, Any]
 
 _COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
 _NOT_RUN = 500  # the status with which the runtime says that it could not start a command
@@ -100,7 +98,7 @@ class ProcessesFrozen:
 
     def inject(self, cluster: Cluster) -> None:
         for place in self.places:
-            told = _run(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
+            told = output_of(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
             self._pids[place] = [int(word) for word in told.split()]
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
@@ -113,7 +111,7 @@ class ProcessesFrozen:
         """Sends SIGCONT, in the pods that still exist."""
         for place in self.places:
             with contextlib.suppress(NotFound):
-                _run(cluster, place, scripts.resume())
+                output_of(cluster, place, scripts.resume())
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         for place, pids in self._pids.items():
@@ -123,7 +121,7 @@ class ProcessesFrozen:
 
     def _states(self, cluster: Cluster, place: Place, pids: Sequence[int]) -> Callable[[Deadline], set[str]]:
         def look(_: Deadline) -> set[str]:
-            lines = _run(cluster, place, scripts.states(pids)).splitlines()
+            lines = output_of(cluster, place, scripts.states(pids)).splitlines()
             found = {line.split()[1] for line in lines}
             return {_STOPPED} if found - _ENDED == {_STOPPED} else found - {_STOPPED}
 
@@ -155,13 +153,17 @@ def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> s
     return why + remedy if why.startswith("process 1") else why
 
 
+def demand_ready(name: str, pod: Json) -> None:
+    """Raises Refusal unless the pod is Ready."""
+    if not is_ready(pod):
+        raise unsafe_target(f"The pod {name} is not ready already.", "Wait until the system is whole.")
+
+
 def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = False) -> ContainerState:
     """Raises NotFound, or Refusal if `must_be_ready` and the pod is not Ready."""
     pod = cluster.get("pods", place.pod, place.namespace)
-    if must_be_ready and not is_ready(pod):
-        raise Refusal(
-            f"The pod {place.pod} is not ready already.", "Wait until the system is whole.", ExitCode.UNSAFE_TARGET
-        )
+    if must_be_ready:
+        demand_ready(place.pod, pod)
     statuses = pod.get("status", {}).get("containerStatuses", [])
     status: Json = next((one for one in statuses if one["name"] == place.container), {})
     running = "running" in status.get("state", {})
@@ -169,7 +171,8 @@ def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = Fal
     return ContainerState(pod["metadata"]["uid"], started, int(status.get("restartCount", 0)))
 
 
-def _run(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
+def output_of(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
+    """The stdout of a short command in the container. Raises FaultFailed if it fails."""
     answer = execute(cluster, place, command)
     if answer.code:
         raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")

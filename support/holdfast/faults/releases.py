@@ -8,18 +8,17 @@ from typing import Any
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.guards import refuse_paused
 from holdfast.faults.intents import ByPatch, Remedy
 from holdfast.faults.proof import seen
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
-Json = dict[str, Any]
-
 _KIND = "deployments"
-_VERSIONS = "replicasets"
+_REPLICA_SETS = "replicasets"
 _TEMPLATE = "/spec/template"
 
 
@@ -42,20 +41,19 @@ class Released:
         return f"{self.namespace}/{self.deployment} ({self.what})"
 
     def rights(self) -> Sequence[Permission]:
-        return [Permission("patch", _KIND, self.namespace), Permission("delete", _VERSIONS, self.namespace)]
+        return [Permission("patch", _KIND, self.namespace), Permission("delete", _REPLICA_SETS, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
         """The Deployment is neither paused nor mid-rollout. Saves the template."""
         body = cluster.get(_KIND, self.deployment, self.namespace)
         refuse_paused(body, self.namespace)
         if not rolled_out(body):
-            raise Refusal(
+            raise unsafe_target(
                 f"A release of {self.deployment} is under way already.",
                 f"Wait for it: kubectl -n {self.namespace} rollout status deployment/{self.deployment}",
-                ExitCode.UNSAFE_TARGET,
             )
         self._uid, self._original = body["metadata"]["uid"], body["spec"]["template"]
-        self._history = [one["metadata"]["name"] for one in self._versions(cluster)]
+        self._history = [one["metadata"]["name"] for one in self._replica_sets(cluster)]
         return f"revision {body['metadata'].get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
 
     def remedies(self) -> Sequence[Remedy]:
@@ -66,15 +64,14 @@ class Released:
         body = {"spec": {"template": self.change}}
         answer = cluster.patch(_KIND, self.deployment, body, self.namespace, how="strategic")
         if answer["spec"]["template"] == self._original:
-            raise Refusal(
+            raise unsafe_target(
                 f"Not judged: {self.deployment} is described as before, although {self.what} was released.",
                 "Let it run its usual version, and let no webhook take changes back.",
-                ExitCode.UNSAFE_TARGET,
             )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """The template is another one and the cluster has begun to roll it out."""
-        seen(self._taken_over(cluster, same=False), equal_to(True), within, f"{self.target} must be rolled out")
+        seen(self._observed(cluster, same=False), equal_to(True), within, f"{self.target} must be rolled out")
         return f"{self.what} is being rolled out in {self.deployment}"
 
     def revert(self, cluster: Cluster) -> None:
@@ -88,23 +85,23 @@ class Released:
         Then deletes the fault's ReplicaSet if it has no Ready pods, or `kubectl rollout undo` would lead to it. Any
         sooner, the controller would recreate it.
         """
-        seen(self._taken_over(cluster, same=True), equal_to(True), within, f"{self.target} must be taken back")
-        for one in self._versions(cluster):
+        seen(self._observed(cluster, same=True), equal_to(True), within, f"{self.target} must be taken back")
+        for one in self._replica_sets(cluster):
             if one["metadata"]["name"] not in self._history and not one.get("status", {}).get("readyReplicas"):
-                cluster.delete(_VERSIONS, one["metadata"]["name"], self.namespace)
+                cluster.delete(_REPLICA_SETS, one["metadata"]["name"], self.namespace)
         return f"{self.deployment} is described as before"
 
-    def _versions(self, cluster: Cluster) -> list[Json]:
+    def _replica_sets(self, cluster: Cluster) -> list[Json]:
         return [
             one
-            for one in cluster.list(_VERSIONS, self.namespace)
+            for one in cluster.list(_REPLICA_SETS, self.namespace)
             if any(owner.get("uid") == self._uid for owner in one["metadata"].get("ownerReferences", []))
         ]
 
     def _back(self) -> list[Json]:
         return [{"op": "replace", "path": _TEMPLATE, "value": self._original}]
 
-    def _taken_over(self, cluster: Cluster, *, same: bool) -> Any:
+    def _observed(self, cluster: Cluster, *, same: bool) -> Any:
         def look(_: Deadline) -> bool:
             body = cluster.get(_KIND, self.deployment, self.namespace)
             observed = int(body.get("status", {}).get("observedGeneration", 0))

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import ByItself, ByPatch, Remedy
 from holdfast.faults.proof import FaultFailed, seen
@@ -39,9 +39,7 @@ class SizeSet:
         body = cluster.get("deployments", self.name, self.namespace)
         self._before, self._generation = int(body["spec"]["replicas"]), int(body["metadata"]["generation"])
         if self._before == self.size:
-            raise Refusal(
-                f"{self.name} has {self.size} instances already.", "Wait until it is at rest.", ExitCode.UNSAFE_TARGET
-            )
+            raise unsafe_target(f"{self.name} has {self.size} instances already.", "Wait until it is at rest.")
         return f"{self._before} instances"
 
     def remedies(self) -> Sequence[Remedy]:
@@ -103,10 +101,10 @@ class InstancesStopped:
         body = cluster.get(self.workload, self.name, self.namespace)
         self._size, self._uid = int(body["spec"].get("replicas", 1)), body["metadata"]["uid"]
         if self._size <= self.left:
-            raise Refusal(f"{self.name} is stopped already.", "Give it its size back.", ExitCode.UNSAFE_TARGET)
+            raise unsafe_target(f"{self.name} is stopped already.", "Give it its size back.")
         if body["spec"].get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
             sentence = f"{self.name} would lose the data of every instance that is stopped."
-            raise Refusal(sentence, "Let it keep its claims (whenScaled: Retain).", ExitCode.UNSAFE_TARGET)
+            raise unsafe_target(sentence, "Let it keep its claims (whenScaled: Retain).")
         return f"{self._size} instances"
 
     def remedies(self) -> Sequence[Remedy]:

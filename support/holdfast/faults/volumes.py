@@ -4,22 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
 from hamcrest import equal_to, greater_than
 from kubernetes.utils.quantity import parse_quantity
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.processes import InOneContainer, Place, container_state
 from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.workloads import claims_of
-
-Json = dict[str, Any]
 
 _FILLER = ".holdfast-full"  # in the volume's own folder; what does not fit into it as a whole goes into a second one
 _COMMAND_S = 30.0  # seconds for one command; a gibibyte is reserved in milliseconds, the last blocks are written
@@ -79,11 +77,10 @@ class VolumeFull(InOneContainer):
         space = self._space(cluster)
         claimed = _claimed(cluster, self.place.namespace, self._claim)
         if space.size > claimed * _ROUNDED_UP:
-            raise Refusal(
+            raise unsafe_target(
                 f"The volume {self._claim} has no size of its own ({space.size} bytes where {claimed} are claimed): "
                 "filling it would fill the disk of its node.",
                 "Use a storage class whose volumes have a size.",
-                ExitCode.UNSAFE_TARGET,
             )
         if space.fillers:
             raise FaultFailed(f"{self.target} has files of an earlier fault")
@@ -165,8 +162,7 @@ def _claim_at(pod: Json, place: Place, folder: str) -> str:
         for mount in container.get("volumeMounts", []) if container["name"] == place.container else []:
             if mount["mountPath"].rstrip("/") == folder.rstrip("/") and mount["name"] in claims:
                 return claims[mount["name"]]
-    raise Refusal(
+    raise unsafe_target(
         f"{place} has no claimed volume at {folder}.",
         "Only a PersistentVolumeClaim can be filled: the node's disk is shared.",
-        ExitCode.UNSAFE_TARGET,
     )

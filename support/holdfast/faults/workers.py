@@ -2,21 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
 from holdfast.faults.base import LeavesNothing
-from holdfast.faults.processes import ContainerState, InOneContainer, Place, container_state
+from holdfast.faults.processes import ContainerState, InOneContainer, Place, container_state, output_of
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
-from holdfast.kube.workloads import is_ready
-
-_COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
 
 
 @dataclass(slots=True)
@@ -35,30 +30,20 @@ class ChildKilled(InOneContainer, LeavesNothing):
         return f"child process {self.pid} in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        if not is_ready(cluster.get("pods", self.place.pod, self.place.namespace)):
-            sentence = f"The pod {self.place.pod} is not ready already."
-            raise Refusal(sentence, "Wait until the system is whole.", ExitCode.UNSAFE_TARGET)
-        self._before = container_state(cluster, self.place)
+        self._before = container_state(cluster, self.place, must_be_ready=True)
         return f"container {self._before.started}"
 
     def inject(self, cluster: Cluster) -> None:
         """Kills the child; refuses a process that is none."""
-        _must(cluster, self.place, scripts.kill_child(self.pid))
+        output_of(cluster, self.place, scripts.kill_child(self.pid))
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """The child is gone, and the container is the same as before."""
 
         def look(_: Deadline) -> str:
-            return _must(cluster, self.place, scripts.states([self.pid])).split()[-1]
+            return output_of(cluster, self.place, scripts.states([self.pid])).split()[-1]
 
         seen(look, equal_to("gone"), within, f"Process {self.pid} in {self.place} must be gone")
         if container_state(cluster, self.place) != self._before:
             raise FaultFailed(f"the whole container of {self.place} has ended with its child")
         return f"child process {self.pid} in {self.place} is gone, the container goes on"
-
-
-def _must(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
-    answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
-    if answer.code:
-        raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")
-    return answer.stdout

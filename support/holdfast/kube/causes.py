@@ -35,19 +35,19 @@ def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Ref
     host, way = urlsplit(server).hostname, f'(context "{context}")'
     if one(urllib3.exceptions.ProxyError, SocksError):
         sentence = f"The proxy does not lead to the cluster at {server} {way}: {reason}."
-        mended_by = "Start the proxy, or correct proxy-url in the kubeconfig or HTTPS_PROXY."
+        advice = "Start the proxy, or correct proxy-url in the kubeconfig or HTTPS_PROXY."
     elif distrust := one(ssl.SSLCertVerificationError):
-        sentence, mended_by = _distrusted(distrust, server, way)
+        sentence, advice = _distrusted(distrust, server, way)
     elif one(socket.gaierror):
         sentence = f"The host name {host} cannot be resolved {way}."
-        mended_by = "Check the network (VPN, DNS), or correct the server in the kubeconfig."
+        advice = "Check the network (VPN, DNS), or correct the server in the kubeconfig."
     elif one(ConnectionRefusedError):
-        sentence, mended_by = f"No cluster answers at {server} {way}.", START_ONE
+        sentence, advice = f"No cluster answers at {server} {way}.", START_ONE
     elif one(TimeoutError):
-        sentence, mended_by = f"The cluster at {server} did not answer in time {way}.", _NO_ROUTE
+        sentence, advice = f"The cluster at {server} did not answer in time {way}.", _NO_ROUTE
     else:
-        sentence, mended_by = f"The cluster at {server} cannot be reached {way}: {reason}.", _NO_ROUTE
-    return Refusal(sentence, mended_by, ExitCode.NO_PLATFORM)
+        sentence, advice = f"The cluster at {server} cannot be reached {way}: {reason}.", _NO_ROUTE
+    return Refusal(sentence, advice, ExitCode.NO_PLATFORM)
 
 
 def _answered(error: ApiError, server: str, context: str, remedy: str) -> Refusal:
@@ -58,8 +58,8 @@ def _answered(error: ApiError, server: str, context: str, remedy: str) -> Refusa
         sentence = f'The context "{context}" has no credentials for the cluster at {server}.'
         return Refusal(sentence, remedy, ExitCode.MISSING_RIGHT)
     sentence = f'What answers at {server} (context "{context}") is no healthy cluster: {error}.'
-    mended_by = "Correct the server in the kubeconfig, or look at its control plane."
-    return Refusal(sentence, mended_by, ExitCode.NO_PLATFORM)
+    advice = "Correct the server in the kubeconfig, or look at its control plane."
+    return Refusal(sentence, advice, ExitCode.NO_PLATFORM)
 
 
 def _distrusted(error: ssl.SSLCertVerificationError, server: str, way: str) -> tuple[str, str]:

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import json
-import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal
 
 from holdfast.kube.connecting import open_transport
-from holdfast.kube.errors import ApiError, error_for
+from holdfast.kube.errors import ApiError
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
 from holdfast.kube.transport import ApiTransport, Transport
@@ -50,15 +49,8 @@ class Cluster:
 
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> Objects:
         """Objects of one namespace, or of all (None), narrowed by label and field selectors."""
-        return self.list_at(kind, namespace, labels, fields)[0]
-
-    def list_at(
-        self, kind: str, namespace: str | None = None, labels: str = "", fields: str = ""
-    ) -> tuple[Objects, str]:
-        """As `list`, with the version from which a watch can follow."""
         query = {"labelSelector": labels, "fieldSelector": fields}
-        answer = self._json("GET", kind_of(kind).path(namespace), query)
-        return answer.get("items") or [], str(answer.get("metadata", {}).get("resourceVersion", ""))
+        return self._json("GET", kind_of(kind).path(namespace), query).get("items") or []
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
         """Raises Conflict if the object exists."""
@@ -118,32 +110,8 @@ class Cluster:
             "kind": "TokenRequest",
             "spec": {"expirationSeconds": seconds},
         }
-        return str(
-            self._json("POST", kind_of("serviceaccounts").path(namespace, account, "token"), {}, body)["status"][
-                "token"
-            ]
-        )
-
-    def watch(
-        self, kind: str, namespace: str | None, labels: str = "", since: str = "", within: float = _CALL_S
-    ) -> Iterator[tuple[str, Json]]:
-        """Changes (ADDED, MODIFIED, DELETED, BOOKMARK) after version `since`, for `within` seconds at most.
-
-        Raises WatchExpired when that version is gone. Ends quietly when the server closes the stream.
-        """
-        query = {
-            "watch": "true",
-            "labelSelector": labels,
-            "resourceVersion": since,
-            "allowWatchBookmarks": "true",
-            "timeoutSeconds": max(1, math.floor(within)),  # the server takes whole seconds
-        }
-        for line in self._transport.stream(kind_of(kind).path(namespace), query, within):
-            event = json.loads(line)
-            if event["type"] == "ERROR":
-                told = event["object"]
-                raise error_for(int(told.get("code", 500)), str(told.get("reason")), str(told.get("message")))
-            yield event["type"], event["object"]
+        path = kind_of("serviceaccounts").path(namespace, account, "token")
+        return str(self._json("POST", path, {}, body)["status"]["token"])
 
     def exec(
         self,

@@ -21,7 +21,7 @@ _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, within: float) -> tuple[ApiTransport, str]:
     """The connection and the name of its context, after the cluster has accepted its credentials.
 
-    Everything that can hang is bounded by `within` seconds, but for a program that authenticates: that has its own limit.
+    Takes at most `within` seconds, except for an exec credential plugin, which has its own timeout.
     Raises Refusal: no configuration, no such context, no way there, credentials not accepted.
     """
     access = _read(kubeconfig, context)

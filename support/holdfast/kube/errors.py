@@ -32,11 +32,7 @@ class Unreachable(ApiError):
     """No answer in time; status is 0. The call may or may not have taken effect."""
 
 
-class WatchExpired(ApiError):
-    """The version that a watch starts from is gone (410): list again and watch from there."""
-
-
-_BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Conflict, 410: WatchExpired}
+_BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Conflict}
 
 
 def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> ApiError:

@@ -76,10 +76,10 @@ class ExecSession:
         """The answer; None on timeout or if the command has exited, which closes the session."""
         deadline, told = Deadline(within), bytearray()
         with contextlib.suppress(OSError, websocket.WebSocketException):
-            _hurry(self._line, deadline)
+            _set_timeout(self._line, deadline)
             self._line.send_binary(bytes([_STDIN]) + f"{question}\n".encode())
             while not told.endswith(b"\0"):
-                _hurry(self._line, deadline)
+                _set_timeout(self._line, deadline)
                 kind, frame = self._line.recv_data_frame(control_frame=True)
                 if kind == websocket.ABNF.OPCODE_CLOSE:
                     break
@@ -113,7 +113,7 @@ def _open(
 
 def _send(line: Any, data: bytes, deadline: Deadline) -> None:
     for start in range(0, len(data), _STDIN_PIECE):
-        _hurry(line, deadline)
+        _set_timeout(line, deadline)
         line.send_binary(bytes([_STDIN]) + data[start : start + _STDIN_PIECE])
     if line.getsubprotocol() == _PROTOCOLS[0]:  # older servers cannot be told that nothing more comes
         line.send_binary(bytes([_CLOSE, _STDIN]))
@@ -123,7 +123,7 @@ def _receive(line: Any, deadline: Deadline) -> dict[int, bytearray]:
     """What came on each channel until the server closed the stream."""
     told: dict[int, bytearray] = defaultdict(bytearray)
     while True:
-        _hurry(line, deadline)
+        _set_timeout(line, deadline)
         try:
             # Control frames too: pings must not extend the timeout.
             kind, frame = line.recv_data_frame(control_frame=True)
@@ -137,7 +137,7 @@ def _receive(line: Any, deadline: Deadline) -> dict[int, bytearray]:
             told[frame.data[0]] += frame.data[1:]
 
 
-def _hurry(line: Any, deadline: Deadline) -> None:
+def _set_timeout(line: Any, deadline: Deadline) -> None:
     """Sets the socket timeout to the remaining time."""
     if deadline.over:
         raise TimeoutError

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 from typing import Any, Protocol, TypeVar
@@ -36,9 +36,6 @@ class Transport(Protocol):
     def send_raw(self, method: str, path: str, body: bytes | None, within: float) -> tuple[int, bytes]:
         """Status and body, whatever the status; ApiError only when the API server itself refuses."""
 
-    def stream(self, path: str, query: Mapping[str, Any], within: float) -> Iterator[bytes]:
-        """The lines of a long answer as they come, until it ends or the time is over."""
-
     def now(self) -> datetime:
         """The time by the API server's clock."""
 
@@ -68,23 +65,6 @@ class ApiTransport:
         if status >= 400 and _is_status_object(data):
             raise _refused(status, data)
         return status, data
-
-    def stream(self, path: str, query: Mapping[str, Any], within: float) -> Iterator[bytes]:
-        """The lines of a watch; ends quietly when the time is over or the server closes the stream."""
-
-        def attempt(credential: Credential) -> urllib3.BaseHTTPResponse:
-            answer = self._begin(credential, "GET", self._url(path, query), None, {}, within)
-            if answer.status >= 400:
-                raise _refused(answer.status, _all_of(answer, Deadline(within)))
-            return answer
-
-        answer = self._signed_in(attempt)
-        try:
-            yield from _lines(answer)
-        except (urllib3.exceptions.ReadTimeoutError, urllib3.exceptions.ProtocolError):
-            return
-        finally:
-            answer.close()
 
     def now(self) -> datetime:
         """The time by the API server's clock, right to a second, without asking: from its last answer."""
@@ -197,13 +177,6 @@ def _all_of(answer: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
         answer.close()
         raise Unreachable(0, "the API server did not answer to the end", str(error)) from error
     return b"".join(pieces)
-
-
-def _lines(answer: urllib3.BaseHTTPResponse) -> Iterator[bytes]:
-    rest = b""
-    for chunk in answer.stream(None):
-        *whole, rest = (rest + chunk).split(b"\n")
-        yield from (line for line in whole if line)
 
 
 def _is_status_object(data: bytes) -> bool:

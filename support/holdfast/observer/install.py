@@ -11,18 +11,16 @@ import zipfile
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
 import yaml
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, eventually
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound, Unreachable
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.observer import OWN_IMAGE, Source
-
-Json = dict[str, Any]
 
 NAMESPACE = "holdfast"
 # What the strictest namespaces demand of each pod, and of each of its containers (Pod Security Standard "restricted").
@@ -46,7 +44,7 @@ class NotInstalled(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class _Sight:
+class _Rollout:
     """The pods of a workload at one moment."""
 
     pods: int = 0
@@ -85,25 +83,25 @@ class Workload:
             asked = {"metadata": {"annotations": {_ASKED: cluster.now().isoformat()}}}
             cluster.patch(self.kind, self.name, asked, NAMESPACE)
 
-        def observe(deadline: Deadline) -> _Sight:
-            sight = self._look(cluster, digest)
+        def observe(deadline: Deadline) -> _Rollout:
+            rollout = self._look(cluster, digest)
             passed = within - deadline.left()
-            if sight.no_image and passed > _PULL_S:
+            if rollout.no_image and passed > _PULL_S:
                 sentence = (
-                    f"The suite's {self.name} does not run, because no node can pull its image ({sight.no_image})."
+                    f"The suite's {self.name} does not run, because no node can pull its image ({rollout.no_image})."
                 )
                 raise NotInstalled(f"{sentence} Name another one in the profile: observer.image.")
-            if not sight.pods and passed > REFUSED_S:
+            if not rollout.pods and passed > REFUSED_S:
                 self._tell_refusal(cluster)
-            return sight
+            return rollout
 
         try:
             reason = f"The suite's {self.name} must run"
             return eventually(observe, _is_complete(), within, reason, retrying=(Unreachable,)).without
         except Broken as error:
-            sight = self._look(cluster, digest)
-            if sight.ready and self.kind == "daemonsets":  # what needs one on a node without it will say so
-                return sight.without
+            rollout = self._look(cluster, digest)
+            if rollout.ready and self.kind == "daemonsets":  # what needs one on a node without it will say so
+                return rollout.without
             # Our own tool is not there: that is no broken promise.
             raise NotInstalled(f"{error}\nLook at: kubectl -n {NAMESPACE} describe pods") from error
 
@@ -130,23 +128,23 @@ class Workload:
             return ""
         return _digest_of(found)
 
-    def _look(self, cluster: Cluster, digest: str) -> _Sight:
+    def _look(self, cluster: Cluster, digest: str) -> _Rollout:
         found = cluster.get(self.kind, self.name, NAMESPACE)
         status = found.get("status", {})
         if status.get("observedGeneration") != found["metadata"]["generation"]:
-            return _Sight()
+            return _Rollout()
         labels = ",".join(f"{name}={value}" for name, value in found["spec"]["selector"]["matchLabels"].items())
         there = cluster.list("pods", NAMESPACE, labels)
         pods = [pod for pod in there if _digest_of(pod) == digest]
         ready = [pod for pod in pods if is_ready(pod)]
         if self.kind != "daemonsets":
-            return _Sight(len(pods), len(ready), int(found["spec"].get("replicas", 1)), no_image=_no_image(pods))
+            return _Rollout(len(pods), len(ready), int(found["spec"].get("replicas", 1)), no_image=_no_image(pods))
         machines = {node["metadata"]["name"]: is_ready(node) for node in cluster.list("nodes")}
         at_work = {pod["spec"]["nodeName"] for pod in ready}
         # The pod of a node that is off, unreachable or removed is counted for minutes, and never ready.
         lost = {*machines, *(pod["spec"].get("nodeName", "") for pod in there)} - {"", *filter(machines.get, machines)}
         wanted = int(status.get("desiredNumberScheduled", 0)) - len(lost)
-        return _Sight(len(pods), len(at_work), wanted, sorted(machines.keys() - at_work), _no_image(pods))
+        return _Rollout(len(pods), len(at_work), wanted, sorted(machines.keys() - at_work), _no_image(pods))
 
     def _tell_refusal(self, cluster: Cluster) -> None:
         """Raises NotInstalled with the API server's message if it rejects the pods."""
@@ -182,9 +180,9 @@ def _no_image(pods: Sequence[Json]) -> str:
     return str(told[0].get("message")) if told and len(told) == len(pods) else ""
 
 
-def _is_complete() -> ComplaintMatcher[_Sight]:
-    def complaints(sight: _Sight) -> list[str]:
-        return [] if sight.ready and sight.ready >= sight.wanted else [str(sight)]
+def _is_complete() -> ComplaintMatcher[_Rollout]:
+    def complaints(rollout: _Rollout) -> list[str]:
+        return [] if rollout.ready and rollout.ready >= rollout.wanted else [str(rollout)]
 
     return without_complaints("ready wherever it can run", complaints)
 

@@ -75,7 +75,7 @@ def compare(
 
     Facts that only one side knows are not compared. `fault` divides the confirmed writes into before and after.
     """
-    asked = _Asked(fault)
+    asked = _Writes(fault)
     for attempt in attempts:
         if attempt.checksum:
             asked.add(attempt)
@@ -92,7 +92,7 @@ def compare(
     return asked.verdict(place, seen, twice, altered)
 
 
-class _Asked:
+class _Writes:
     """The attempted writes, stored compactly: a million with five facts each take 200 MB instead of 1700.
 
     Checksums and facts are only ever compared, so 64 bits of each one's hash are kept; that two different texts have

@@ -11,8 +11,8 @@ import math
 import secrets
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.workloads import not_started
@@ -20,8 +20,6 @@ from holdfast.observer.attempts import Attempt, lateness
 from holdfast.observer.install import NAMESPACE, RESTRICTED, RESTRICTED_POD, why_refused
 from holdfast.observer.verdicts import Verdict
 from holdfast.profiles.observer import Source
-
-Json = dict[str, Any]
 
 ROLE = "load"
 _START_S = 60.0  # seconds that the pod may need until its first request: placing it, starting it

@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from hamcrest import equal_to, greater_than_or_equal_to
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Deadline, Unknown, eventually
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually
 from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.clock import ClockReading
 
@@ -116,11 +116,10 @@ class ProbeRun:
         return self._journal.lateness_p99()
 
     def _wait(self, observe: Callable[[], Any], matcher: Any, within: float, reason: str) -> Any:
-        def look(_: Deadline) -> Any:
-            return observe()
-
         # While its node is cut off the agent cannot be reached; it goes on, and is read when it can be.
         try:
-            return eventually(look, matcher, within, reason, retrying=(ObserverError,), clock=self._suite_clock)
+            return eventually(
+                lambda _: observe(), matcher, within, reason, retrying=(ObserverError,), clock=self._suite_clock
+            )
         except Broken as error:
             raise Unknown(str(error)) from error

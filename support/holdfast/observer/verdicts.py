@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
@@ -155,20 +156,12 @@ class Service:
     errors: Mapping[str, int]  # how often each error was told
     waited: Sequence[float] = ()  # seconds, of each confirmed one, the shortest first
 
-    @property
-    def failed_share(self) -> float:
-        """Failed attempts of all, 0 to 1."""
-        return self.failed / self.attempts if self.attempts else 1.0
-
 
 def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
     """Statistics of the finished attempts that began in a window."""
     inside = [one for one in attempts if since <= one.start <= until and one.outcome != "open"]
     lengths = sorted(one.seconds for one in inside if one.ok)
     failed = [one for one in inside if not one.ok]
-    errors: dict[str, int] = {}
-    for one in failed:
-        errors[one.error] = errors.get(one.error, 0) + 1
     return Service(
         attempts=len(inside),
         failed=len(failed),
@@ -176,7 +169,7 @@ def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
         p95=_percentile(lengths, _PERCENTILE),
         slowest=lengths[-1] if lengths else 0.0,
         longest_gap=longest_gap(inside, since, max((one.end for one in inside), default=until)).seconds,
-        errors=errors,
+        errors=dict(Counter(one.error for one in failed)),
         waited=lengths,
     )
 

@@ -55,7 +55,7 @@ def test_status_and_kubectl_answer(run: Run) -> None:
 @pytest.mark.every_time
 def test_nothing_of_the_cluster_can_leak_out() -> None:
     """No packet is sent: the kernel is asked where it would send one."""
-    machines = EmbeddedProvider()._machines()
+    machines = EmbeddedProvider()._containers()
     for node in machines.nodes:
         routes = machines.podman.exec(node.name, ["ip", "route"])
         assert "default" not in routes, f"{node.name} has a way out: {routes}"
@@ -76,7 +76,7 @@ def test_nothing_of_the_cluster_can_leak_out() -> None:
 
 def test_no_store_waits_for_the_disk_of_the_host(run: Run) -> None:
     """Otherwise a program that writes much, of whomever, holds up every confirmed write for a second."""
-    machines = EmbeddedProvider()._machines()
+    machines = EmbeddedProvider()._containers()
     mounts = [
         line
         for node in machines.nodes
@@ -101,7 +101,7 @@ def test_an_unknown_outside_name_is_refused_at_once(run: Run) -> None:
 
 def test_an_image_of_the_user_reaches_every_node(run: Run, tmp_path) -> None:
     platform, name = EmbeddedProvider(), "localhost/of-a-user:1"
-    store, machines = images.build_store(platform.folders), platform._machines()
+    store, machines = images.build_store(platform.folders), platform._containers()
     store("tag", f"{images.PREFIX}/pause:3.10.2", name)
     store("save", "--output", tmp_path / "site.tar", name)
     loaded = run(HOLDFAST, "load", str(tmp_path / "site.tar"))

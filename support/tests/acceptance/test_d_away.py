@@ -34,7 +34,7 @@ def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run, tmp
         if ("conmon" in words[0] and any("holdfast-" in word for word in words)) or "/opt/holdfast/init.sh" in words:
             with suppress(ProcessLookupError):  # the death of its keeper has ended it meanwhile
                 os.kill(int(process.name), signal.SIGKILL)
-    assert within(20, lambda: not EmbeddedProvider()._machines().running())  # seconds until the kernel has ended all
+    assert within(20, lambda: not EmbeddedProvider()._containers().running())  # seconds until the kernel has ended all
     up = run(HOLDFAST, "up")
     assert up.code == 0, up.trouble
     assert ask_database(run, _READ) == "1"

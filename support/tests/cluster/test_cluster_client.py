@@ -4,16 +4,14 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
 
 from holdfast.base.paths import examples_dir, project_dir
-from holdfast.base.waiting import Deadline
-from holdfast.kube import ApiError, Cluster, Conflict, Forbidden, NotFound, WatchExpired
-from holdfast.kube.changes import Changes
+from holdfast.kube import ApiError, Cluster, Conflict, Forbidden, NotFound
 from holdfast.kube.clock import refined
 from holdfast.kube.errors import error_for
 from holdfast.kube.kinds import kind_of, kind_of_object
@@ -25,7 +23,6 @@ class Recorder:
     def __init__(self, *answers: Any) -> None:
         self.answers = list(answers)
         self.asked: list[tuple[str, str, dict[str, Any], Any, str]] = []
-        self.lines: list[bytes] = []
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
         self.asked.append((method, path, {k: v for k, v in query.items() if v}, body, content))
@@ -41,10 +38,6 @@ class Recorder:
 
     def now(self) -> datetime:
         return datetime.now(UTC)
-
-    def stream(self, path: str, query: Mapping[str, Any], within: float) -> Iterator[bytes]:
-        self.asked.append(("WATCH", path, dict(query), None, ""))
-        yield from self.lines
 
 
 def client(*answers: Any) -> tuple[Cluster, Recorder]:
@@ -83,9 +76,9 @@ def test_the_kind_of_an_object_is_found_by_its_own_words() -> None:
     assert kind_of_object(route).path("a", "x") == "/apis/example.org/v1/namespaces/a/routes/x"
 
 
-def test_lists_carry_their_selectors_and_version() -> None:
+def test_lists_carry_their_selectors() -> None:
     cluster, asked = client({"items": [{"a": 1}], "metadata": {"resourceVersion": "42"}})
-    assert cluster.list_at("pods", "shop", "app=x", "status.phase=Running") == ([{"a": 1}], "42")
+    assert cluster.list("pods", "shop", "app=x", "status.phase=Running") == [{"a": 1}]
     assert asked.asked[0][2] == {"labelSelector": "app=x", "fieldSelector": "status.phase=Running"}
 
 
@@ -129,7 +122,7 @@ def test_deleting_what_is_gone_is_no_error() -> None:
 
 @pytest.mark.parametrize(
     ("status", "kind"),
-    [(404, NotFound), (409, Conflict), (403, Forbidden), (410, WatchExpired), (500, ApiError)],
+    [(404, NotFound), (409, Conflict), (403, Forbidden), (500, ApiError)],
 )
 def test_every_refusal_has_its_class(status: int, kind: type[ApiError]) -> None:
     error = error_for(status, "Reason", "message")
@@ -143,25 +136,6 @@ def test_rights_are_asked_with_group_and_subresource() -> None:
     wanted = asked.asked[0][3]["spec"]["resourceAttributes"]
     place = {"namespace": "shop", "subresource": "exec", "name": ""}
     assert wanted == {"verb": "create", "group": "", "resource": "pods", **place}
-
-
-def test_a_watch_gives_changes_and_raises_when_its_version_is_gone() -> None:
-    cluster, recorder = client()
-    gone = {"type": "ERROR", "object": {"code": 410, "reason": "Expired", "message": "too old"}}
-    recorder.lines = [json.dumps({"type": "ADDED", "object": {"a": 1}}).encode(), json.dumps(gone).encode()]
-    changes = cluster.watch("pods", "shop", since="7")
-    assert next(changes) == ("ADDED", {"a": 1})
-    with pytest.raises(WatchExpired):
-        next(changes)
-
-
-def test_a_pause_watches_from_the_version_that_was_read() -> None:
-    cluster, recorder = client({"items": [], "metadata": {"resourceVersion": "9"}})
-    recorder.lines = [json.dumps({"type": "MODIFIED", "object": {}}).encode()]
-    changes = Changes(cluster, "pods", "shop", "app=x")
-    assert changes.observe(Deadline(5)) == []
-    changes.pause(Deadline(5))
-    assert recorder.asked[-1][2]["resourceVersion"] == "9"
 
 
 def test_the_proxy_gives_any_answer_of_the_pod() -> None:

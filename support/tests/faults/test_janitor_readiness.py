@@ -122,7 +122,7 @@ def test_a_remedy_that_raises_keeps_no_other_from_being_applied(monkeypatch: pyt
     world.let_pass(2)
     assert len(world.api.patches) == 1
     assert list(world.api.intents) == ["intent-a-0"]
-    assert "not mended, will be tried again" in world.log[0]
+    assert "not reverted, will be tried again" in world.log[0]
 
 
 def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -132,5 +132,5 @@ def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(Workload, "ensure", never_ready)
     pods = [{"metadata": {"name": "janitor-1"}}]
     cluster = fake(list=lambda *_: pods, logs=lambda *_, **__: "could not look: URLError: timed out\n")
-    with pytest.raises(NotInstalled, match=r"could mend nothing \(URLError: timed out\)\. Let the pods"):
+    with pytest.raises(NotInstalled, match=r"could revert nothing \(URLError: timed out\)\. Let the pods"):
         janitor.ensure(cluster, fake(), "shop", 1.0)

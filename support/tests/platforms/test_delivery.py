@@ -79,18 +79,18 @@ def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkey
         return delivery._Delivery(system, platform).not_ready()
 
     assert lacking(since=start - 5) == []  # seconds
-    assert lacking(since=start + 5) == ["django-1 is not back since its machine got its power"]
+    assert lacking(since=start + 5) == ["django-1 is not back since its node was powered on"]
     assert lacking(since=0.0) == []
 
 
 @pytest.mark.parametrize(
     ("complaints", "powered_s_ago", "by_itself"),
     [
-        (["django-1 is not back since its machine got its power"], 5.0, True),
+        (["django-1 is not back since its node was powered on"], 5.0, True),
         (["django has 1 of 3 instances ready"], 5.0, True),
         (["django has 1 of 3 instances ready"], 3600.0, False),  # nothing has happened for an hour: mend it
         (["django is missing"], 5.0, False),  # nobody brings back what was removed
-        (["django-1 is not back since its machine got its power", "nginx is missing"], 5.0, False),
+        (["django-1 is not back since its node was powered on", "nginx is missing"], 5.0, False),
         ([], 5.0, False),
     ],
 )

@@ -90,7 +90,7 @@ def test_the_machines_share_what_the_host_has(monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_nodes_have_fixed_names_and_addresses() -> None:
-    assert (Node(2).name, Node(2).address, Node(2).pod_range) == ("holdfast-2", "198.18.0.12", "198.19.2.0/24")
+    assert (Node(2).name, Node(2).address) == ("holdfast-2", "198.18.0.12")
     assert [Node(n).control_plane for n in (1, 2, 3)] == [True, False, False]
 
 
@@ -212,10 +212,10 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
 
 def test_the_last_sign_of_a_cluster_is_what_etcd_wrote_last(tmp_path: Path) -> None:
     platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
-    assert platform._last_sign() == pytest.approx(time.time(), abs=60)
+    assert platform._last_etcd_write() == pytest.approx(time.time(), abs=60)
     wal = platform.folders.node(Node(1)) / "etcd/member/wal"
     wal.mkdir(parents=True)
     for name, written in (("0.wal", 1000), ("1.wal", 2000), ("1.tmp", 3000)):
         (wal / name).touch()
         os.utime(wal / name, (written, written))
-    assert platform._last_sign() == 2000
+    assert platform._last_etcd_write() == 2000

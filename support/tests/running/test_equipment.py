@@ -240,6 +240,6 @@ def test_an_image_that_no_machine_gets_is_named_with_the_remedy(monkeypatch: pyt
     waiting = {"reason": "ImagePullBackOff", "message": 'Back-off pulling image "python"'}
     api.get("pods", "on-a", NAMESPACE)["status"]["containerStatuses"] = [{"state": {"waiting": waiting}}]
     with pytest.raises(
-        NotInstalled, match=r'no machine gets its image \(Back-off pulling image "python"\).*observer.image'
+        NotInstalled, match=r'no node can pull its image \(Back-off pulling image "python"\).*observer.image'
     ):
         observer.Observer(api.cluster()).ensure(Source(), 0)

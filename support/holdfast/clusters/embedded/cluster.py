@@ -141,9 +141,7 @@ class Cluster:
         """The bootstrap token, made once per cluster and kept beside the kubeconfig."""
         path = self.machines.folders.state / "bootstrap-token"
         if not path.exists():
-            path.write_text(
-                f"{secrets.token_hex(3)}.{secrets.token_hex(8)}"
-            )  # the format kubeadm demands: 6.16 characters
+            path.write_text(f"{secrets.token_hex(3)}.{secrets.token_hex(8)}")  # kubeadm's format
             path.chmod(0o600)
         return path.read_text()
 
@@ -165,15 +163,8 @@ class Cluster:
     def _join(self, node: Node, ca_hash: str) -> None:
         self._write(node, "join.yaml", kubeadm.join_settings(node, self.first, self._token(), ca_hash))
         self._wait_for_containerd(node)
-        self._in(
-            node,
-            "kubeadm",
-            "join",
-            "--config",
-            "/etc/kubernetes/join.yaml",
-            "--ignore-preflight-errors=all",
-            "--skip-phases=preflight",
-        )
+        flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight"]
+        self._in(node, "kubeadm", "join", "--config", "/etc/kubernetes/join.yaml", *flags)
         self._proxy(node)
 
     def grant(self) -> None:
@@ -201,12 +192,8 @@ class Cluster:
     def answers(self, within: float = 2.0) -> bool:
         """Whether the API server says that it is ready; `within` in seconds."""
         try:
-            return (
-                self.kubectl(
-                    "get", "--raw", "/readyz", f"--request-timeout={patiently(within):.1f}s", within=within + 2
-                ).strip()
-                == "ok"
-            )
+            timeout = f"--request-timeout={patiently(within):.1f}s"
+            return self.kubectl("get", "--raw", "/readyz", timeout, within=within + 2).strip() == "ok"
         except (CommandFailed, subprocess.TimeoutExpired):
             return False
 

@@ -10,8 +10,7 @@ from typing import Any, ClassVar
 
 from holdfast.base.progress import Steps
 from holdfast.clusters import toolchain
-from holdfast.clusters.embedded import ingress as entrance
-from holdfast.clusters.embedded import programs
+from holdfast.clusters.embedded import ingress, programs
 from holdfast.clusters.embedded.cache import build_once, digest
 from holdfast.clusters.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast.clusters.embedded.layout import CONTROL_PLANE, NODE_PROGRAMS, Folders
@@ -46,7 +45,7 @@ class Compiled:
 
     def build(self, steps: Steps) -> None:
         programs.build_all(self.folders, steps)
-        entrance.stock(self.folders)
+        ingress.stock(self.folders)
         build_once(self.bin, lambda unfinished: self._link(unfinished, [*NODE_PROGRAMS, *CONTROL_PLANE, "etcd"]))
 
     def _link(self, folder: Path, names: Sequence[str]) -> None:
@@ -79,4 +78,4 @@ class Compiled:
         ]
 
     def entrance(self, control_plane: str) -> list[dict[str, Any]]:
-        return list(entrance.manifests(self.folders, control_plane))
+        return list(ingress.manifests(self.folders, control_plane))

@@ -11,7 +11,6 @@ from holdfast.clusters.embedded.nodes import NodeContainers
 
 @dataclass(frozen=True)
 class PodmanEngine:
-
     machines: NodeContainers
     platform: str = "embedded"
 

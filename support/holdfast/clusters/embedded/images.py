@@ -5,7 +5,8 @@ from __future__ import annotations
 import shutil
 import tempfile
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -188,36 +189,22 @@ def _save(recipes: Sequence[Recipe], target: Path, folders: Folders, steps: Step
     for recipe in recipes:
         _build(recipe, store, folders, steps)
     names = [name for recipe in recipes for name in recipe.names]
-    store(
-        "save",
-        "--quiet",
-        "--format",
-        "docker-archive",
-        "--multi-image-archive",
-        "--output",
-        target,
-        *names,
-        within=None,
-    )
+    flags = ["--quiet", "--format", "docker-archive", "--multi-image-archive"]
+    store("save", *flags, "--output", target, *names, within=None)
 
 
-class _refusing:  # noqa: N801 - reads as a word in `with`
-    """Turns a failed build command into a refusal that says what to do."""
-
-    def __init__(self, subject: str) -> None:
-        self.subject = subject
-
-    def __enter__(self) -> None:
-        return None
-
-    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        if isinstance(error, CommandFailed):
-            raise Refusal(
-                f"{self.subject} could not be built: {error}.",
-                "Look whether the package servers answer and the disk has space, then run the same command again: "
-                "what was built stays.",
-                ExitCode.BUILD_FAILED,
-            ) from error
+@contextmanager
+def _refusing(subject: str) -> Iterator[None]:
+    """Turns a failed build command into a Refusal with the remedy."""
+    try:
+        yield
+    except CommandFailed as error:
+        raise Refusal(
+            f"{subject} could not be built: {error}.",
+            "Look whether the package servers answer and the disk has space, then run the same command again: "
+            "what was built stays.",
+            ExitCode.BUILD_FAILED,
+        ) from error
 
 
 def remove_store(folders: Folders) -> None:

@@ -13,7 +13,8 @@ from holdfast.clusters.embedded.layout import Folders
 
 # Envoy logs only 5xx responses: applications write their own access logs.
 _LOGGED = "\naccesslog-level: critical\n"
-_LOOKED_AT = {"initialDelaySeconds": 0, "periodSeconds": 1}
+# Readiness is probed every second (stock: every 10 and 4 s, after 15), for a quick return after a power cut.
+_PROBE_TIMING = {"initialDelaySeconds": 0, "periodSeconds": 1}
 # Ingress classes, the default one first. The second proves that no check depends on the name of a class.
 _CLASSES = ("contour", "public")
 
@@ -61,7 +62,7 @@ def adapted(document: dict[str, Any]) -> dict[str, Any]:
                 # There is one, see `beside`.
                 container["args"] += [f"--ingress-class-name={','.join(_CLASSES)}", "--disable-leader-election"]
             if "readinessProbe" in container:
-                container["readinessProbe"] |= _LOOKED_AT
+                container["readinessProbe"] |= _PROBE_TIMING
             container["resources"] = {"requests": {"cpu": "10m", "memory": "30Mi"}}
     return document
 

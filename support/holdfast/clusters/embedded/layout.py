@@ -40,10 +40,6 @@ class Node:
         return f"198.18.0.{10 + self.number}"
 
     @property
-    def pod_range(self) -> str:
-        return f"198.19.{self.number}.0/24"
-
-    @property
     def control_plane(self) -> bool:
         return self.number == 1
 

@@ -7,6 +7,7 @@ import shutil
 import signal
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -159,15 +160,6 @@ def give_weight() -> None:
 def remove_cgroups() -> None:
     """Remove empty control groups that containers left behind; a group that is in use refuses and stays."""
     for parent in [*Path("/sys/fs/cgroup").glob(f"*/{GROUP}"), Path("/sys/fs/cgroup") / GROUP]:
-        for folder in sorted(parent.rglob("*"), key=lambda p: len(p.parts), reverse=True):
-            if folder.is_dir():
-                _remove_empty(folder)
-        if parent.exists():
-            _remove_empty(parent)
-
-
-def _remove_empty(folder: Path) -> None:
-    try:
-        folder.rmdir()
-    except OSError:  # still in use by a container
-        return
+        for folder in sorted([parent, *parent.rglob("*")], key=lambda p: len(p.parts), reverse=True):
+            with suppress(OSError):  # missing, a control file, or still in use by a container
+                folder.rmdir()

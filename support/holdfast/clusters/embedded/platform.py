@@ -12,7 +12,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import Steps
-from holdfast.clusters import conda
+from holdfast.clusters import conda, fault_log
 from holdfast.clusters.base import Archives, ClusterStatus, ImageArchive, Need, NodeState
 from holdfast.clusters.commands import run
 from holdfast.clusters.embedded import addons, host, images, network, platform_images, routes, seed
@@ -24,7 +24,6 @@ from holdfast.clusters.embedded.layout import HERE, RUN_DIR, Folders, Node
 from holdfast.clusters.embedded.nodes import NodeContainers
 from holdfast.clusters.embedded.routes import Route
 from holdfast.clusters.node_faults import ContainerNodeFaults
-from holdfast.faults import history
 from holdfast.kube.client import Cluster as Client
 from holdfast.observer.install import NAMESPACE
 
@@ -45,7 +44,7 @@ class EmbeddedProvider:
 
     @property
     def node_faults(self) -> ContainerNodeFaults:
-        return ContainerNodeFaults(PodmanEngine(self._machines()))
+        return ContainerNodeFaults(PodmanEngine(self._containers()))
 
     def _facts(self) -> dict[str, object]:
         """What the present cluster was made of; empty when there is none."""
@@ -60,7 +59,7 @@ class EmbeddedProvider:
         """That of the present cluster; state that names none is of a compiled one."""
         return routes.every(self.folders)[str(self._facts().get("route", Compiled.name))]
 
-    def _machines(self, count: int | None = None) -> NodeContainers:
+    def _containers(self, count: int | None = None) -> NodeContainers:
         facts = self._facts()
         number = count or int(str(facts.get("nodes", DEFAULT_NODES)))
         return NodeContainers(
@@ -72,7 +71,7 @@ class EmbeddedProvider:
 
     def cluster(self) -> Cluster:
         """The cluster as it was made; for kubectl."""
-        return Cluster(self._machines())
+        return Cluster(self._containers())
 
     @staticmethod
     def _made_of(route: Route) -> str:
@@ -84,7 +83,7 @@ class EmbeddedProvider:
 
     def _add_ons(self) -> str:
         """Digest of what a running cluster takes up when it is applied again."""
-        files = [HERE / "manifests", HERE / "addons.py", HERE / "entrance.py", *addons.AGENTS.values()]
+        files = [HERE / "manifests", HERE / "addons.py", HERE / "ingress.py", *addons.AGENTS.values()]
         return digest([*files, *self._own_add_ons()])
 
     def up(self, nodes: int = DEFAULT_NODES, archives: Archives = tuple) -> None:
@@ -116,7 +115,7 @@ class EmbeddedProvider:
         wanted = {"made_of": self._made_of(self.route), "add_ons": self._add_ons(), "nodes": nodes, "complete": True}
         if any(facts.get(name) != value for name, value in wanted.items()):
             return False
-        machines = self._machines()
+        machines = self._containers()
         if len(machines.running()) != nodes or not network.is_up():
             return False
         cluster = Cluster(machines)
@@ -140,7 +139,7 @@ class EmbeddedProvider:
         again = bool(self._facts().get("complete"))
         same = again and self._facts().get("add_ons") == self._add_ons()
         self._remember(nodes, root, route, complete=again)
-        machines = self._machines(nodes)
+        machines = self._containers(nodes)
         cluster = Cluster(machines)
         network.up()
         (RUN_DIR / "owner").write_text(str(self.folders.state))
@@ -149,7 +148,7 @@ class EmbeddedProvider:
                 store = seed.seed(archives, root, self.folders, like=own)
                 for node in machines.nodes:
                     seed.plant(store, self.folders.node(node) / "containerd")
-        started, last_sign = time.time(), self._last_sign()
+        started, last_write = time.time(), self._last_etcd_write()
         with self.steps.step("starting the nodes", usually_s=2):
             machines_ran = bool(machines.running())
             if not machines_ran:
@@ -173,10 +172,10 @@ class EmbeddedProvider:
         if again and not machines_ran:  # what ended together with its node has not failed by itself
             client = Client.connect(self.kubeconfig, None)
             client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
-            history.remember(client, "all machines", started - last_sign, clock=lambda: last_sign)
+            fault_log.remember(client, "all machines", started - last_write, clock=lambda: last_write)
         self._remember(nodes, root, route, complete=True, add_ons=self._add_ons())
 
-    def _last_sign(self) -> float:
+    def _last_etcd_write(self) -> float:
         """When etcd wrote for the last time, which it does every few seconds; now if it has never run."""
         written = (self.folders.node(Node(1)) / "etcd/member/wal").glob("*.wal")
         return max((file.stat().st_mtime for file in written), default=time.time())
@@ -208,7 +207,7 @@ class EmbeddedProvider:
 
     def _remove(self) -> None:
         if shutil.which("podman"):
-            self._machines().remove()
+            self._containers().remove()
         network.down()
         # The stores of the nodes have some ten thousand files each: side by side, and not by Python.
         stores = [str(path) for path in self.folders.state.glob("nodes/*")]
@@ -220,7 +219,7 @@ class EmbeddedProvider:
         facts = self._facts()
         if not facts:
             return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` makes one")
-        machines = self._machines()
+        machines = self._containers()
         running = machines.running()
         since = {container.name: container.started for container in machines.podman.containers()}
         nodes = [

@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import LeavesNothing
 from holdfast.faults.crashes.sigkill import Sigkill
@@ -101,7 +101,7 @@ class PodsKilled(LeavesNothing):
         for name in self.pods or [""]:
             if not (running := _running(found.get(name, {}))):
                 sentence = f"Nothing runs in the pod {self.namespace}/{name} that could be killed."
-                raise Refusal(sentence, "Wait until the system is whole.", ExitCode.UNSAFE_TARGET)
+                raise unsafe_target(sentence, "Wait until the system is whole.")
             self._uids[name] = found[name]["metadata"]["uid"]
             self._kills += [Sigkill(Place(self.namespace, name, one), [Processes.CONTAINER]) for one in running]
         return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())

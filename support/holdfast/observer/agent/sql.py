@@ -87,11 +87,6 @@ class Connection:
             task.exception()  # looked at, so that asyncio does not complain about it
         self.close()
 
-    @property
-    def usable(self) -> bool:
-        """Whether the connection can take another statement."""
-        return not self._raw.closed
-
     def close(self) -> None:
         """Aborts the connection."""
         self._raw.pgconn.finish()

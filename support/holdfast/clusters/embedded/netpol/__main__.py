@@ -38,13 +38,13 @@ class Agent:
                 # The watch is down, so a policy may be unknown: new pods stay blocked until it is back.
                 here = {address: uid for address, uid in here.items() if address in self._placed.sending}
             seen = (self._state.revision, here)
-            fences = self._placed if seen == self._rendered else None
-            fences = fences or render(self._state.cluster, self._node, here)
-        if fences != self._placed or self._lost(now):
-            self._nft.put(fences)
-            self._placed = fences
-            fenced = sum(verdict.startswith("jump") for verdict in fences.receiving.values())
-            logging.info("%d pods, %d of them isolated, %d chains", len(fences.sending), fenced, len(fences.chains))
+            ruleset = self._placed if seen == self._rendered else None
+            ruleset = ruleset or render(self._state.cluster, self._node, here)
+        if ruleset != self._placed or self._lost(now):
+            self._nft.put(ruleset)
+            self._placed = ruleset
+            isolated = sum(verdict.startswith("jump") for verdict in ruleset.receiving.values())
+            logging.info("%d pods, %d of them isolated, %d chains", len(ruleset.sending), isolated, len(ruleset.chains))
         self._rendered = seen
         if not self._ready:
             READY.touch()

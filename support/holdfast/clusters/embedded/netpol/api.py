@@ -9,7 +9,6 @@ import os
 import socket
 import ssl
 import threading
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
@@ -141,7 +140,7 @@ class Follower(threading.Thread):
         with Connection() as connection:
             answer = connection.get(PATHS[self._kind], query)
             self._state.follow(self._kind, following=True)
-            for line in _lines(answer):
+            for line in iter(answer.readline, b""):
                 event = json.loads(line)
                 body = event["object"]
                 if event["type"] == "ERROR":
@@ -150,11 +149,6 @@ class Follower(threading.Thread):
                 if event["type"] != "BOOKMARK":
                     self._state.put(self._kind, body, gone=event["type"] == "DELETED")
         return version
-
-
-def _lines(answer: http.client.HTTPResponse) -> Iterator[bytes]:
-    while line := answer.readline():
-        yield line
 
 
 class Connection:

@@ -72,14 +72,14 @@ class Nft:
     def __init__(self, program: Iterable[str] = _NFT) -> None:
         self._program = tuple(program)
 
-    def put(self, fences: Ruleset) -> None:
+    def put(self, ruleset: Ruleset) -> None:
         """Creates the frame if it is missing, and switches all pods to the new rules atomically."""
         present = self.chains()
         if frame_mark() not in present:
             present = []
             self._run("-f", "-", text=new_frame())
-        self._run("-f", "-", text=fences.preparation(present))
-        self._run("-f", "-", text=fences.replacement(present))
+        self._run("-f", "-", text=ruleset.preparation(present))
+        self._run("-f", "-", text=ruleset.replacement(present))
 
     def chains(self) -> list[str]:
         """Names of the chains in the table; empty when there is no table."""
