@@ -148,9 +148,9 @@ CASES = [
     Case("may not strike out intents", "delete configmaps", forbidden("delete", "configmaps", NAMESPACE)),
     Case("may not show life", "create leases", forbidden("create", "leases", NAMESPACE)),
     Case("may not see machines", "list nodes", forbidden("list", "nodes", None), lambda: powerless("holdfast-2")),
-    Case("may not see instances", "Nobody could", forbidden("list", "pods", LAB)),
-    Case("may not see intents", "Nobody could", forbidden("list", "configmaps", NAMESPACE)),
-    Case("may not see namespaces", "Nobody could", forbidden("get", "namespaces", None)),
+    Case("may not see instances", "could not be completed", forbidden("list", "pods", LAB)),
+    Case("may not see intents", "could not be completed", forbidden("list", "configmaps", NAMESPACE)),
+    Case("may not see namespaces", "could not be completed", forbidden("get", "namespaces", None)),
     # Other faults and runs
     Case("fault of another run", "still open", opened("other")),
     Case("fault of another run, ours beside it", "still open", opened("other"), alongside=True),
@@ -158,9 +158,9 @@ CASES = [
     Case("same target hit twice", "still open", opened(RUN, f"{LAB}/db-0 (by force)"), alongside=True),
     Case("too many at once", "4 faults are open", opened(RUN, count=4), alongside=True),
     Case("machine while a fault is open", "still open", opened("other"), lambda: powerless("holdfast-2")),
-    # Nobody would mend
-    Case("no life sign", "Nobody would mend", lifeless),
-    Case("no janitor", "Nobody would mend", unwatched),
+    # Lease is missing
+    Case("no life sign", "Lease is missing", lifeless),
+    Case("no janitor", "Lease is missing", unwatched),
     Case("janitor away", "The janitor", janitor_away),
     # The system is not whole
     Case("instance without a machine", "late in", joined_by("late", "Pending", nodeSelector=NOWHERE)),
@@ -197,14 +197,14 @@ CASES = [
         alongside=True,
         destructive=False,
     ),
-    Case("everything", "Whom it hits is not said", fault=lambda: Sweep(LAB), destructive=False),
+    Case("everything", "names no pods", fault=lambda: Sweep(LAB), destructive=False),
     Case("an instance named twice", "named twice", fault=lambda: frozen(0, 0)),
     Case("too long", "is not allowed", fault=lambda: frozen(0, seconds=601)),
     Case("for ever", "is not allowed", fault=lambda: frozen(0, seconds=float("inf"))),
     Case("ending before it begins", "is not allowed", fault=lambda: frozen(0, seconds=-1)),
     Case("machine too long away", "is not allowed", fault=lambda: powerless("holdfast-2", 3600)),
     # Machines
-    Case("machine not allowed", "take machines", fault=lambda: powerless("holdfast-2"), destructive=False),
+    Case("machine not allowed", "node faults", fault=lambda: powerless("holdfast-2"), destructive=False),
     Case("control plane without power", "carries the control plane", fault=lambda: powerless("holdfast-1")),
     Case("control plane cut off", "carries the control plane", fault=kept_from(NodeCutOff)),
     Case("control plane frozen", "carries the control plane", fault=kept_from(NodeFrozen)),

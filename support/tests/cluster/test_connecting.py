@@ -135,7 +135,7 @@ def test_only_where_nobody_is_a_cluster_is_to_be_started(tmp_path: Path) -> None
 
 def test_an_unknown_name_is_the_cause(api: SmallApi, tmp_path: Path) -> None:
     api.url = "https://nowhere.invalid:6443"
-    assert refusal(api.write_kubeconfig(tmp_path, GOOD)).sentence.startswith("Nobody here knows the name nowhere.inval")
+    assert refusal(api.write_kubeconfig(tmp_path, GOOD)).sentence.startswith("The host name nowhere.invalid cannot")
 
 
 def test_silence_is_the_cause(api: SmallApi, tmp_path: Path) -> None:

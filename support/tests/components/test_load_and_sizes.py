@@ -135,7 +135,7 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
     monkeypatch.setattr(programs, "build", lambda *_: program)
     monkeypatch.setattr(load_generator, "_PART", 1000)
     cluster.put("nodes", machine("off", ready=False))
-    with pytest.raises(Refusal, match="No machine takes"):
+    with pytest.raises(Refusal, match="No node can run"):
         load_generator.built_for(cluster.as_cluster(), Steps())
     for name, architecture, taints in (("virtual", "amd64", [{"effect": "NoSchedule"}]), ("one", "arm64", [])):
         metadata = {"name": name, "labels": {"kubernetes.io/arch": architecture}}

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
@@ -67,10 +67,6 @@ class FakeApi:
         """A call through the server to a pod."""
         self.mutating.append(f"{method} {path}")
         return 200, b""
-
-    def stream(self, path: str, query: Mapping[str, Any], within: float) -> Iterator[bytes]:
-        """A watch in which nothing happens."""
-        return iter(())
 
     def _allowed(self, asked: Mapping[str, str]) -> bool:
         self.reviews.append(asked)

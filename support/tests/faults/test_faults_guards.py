@@ -125,7 +125,7 @@ def power_off(name: str) -> NodeFault:
     return NodePowerOff(nodes, name, 30)
 
 
-@pytest.mark.parametrize(("name", "word"), [("one", "carries the control plane"), ("four", "There is no machine four")])
+@pytest.mark.parametrize(("name", "word"), [("one", "carries the control plane"), ("four", "There is no node four")])
 def test_a_machine_that_must_not_go_is_refused(name: str, word: str) -> None:
     cluster = shop()
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")

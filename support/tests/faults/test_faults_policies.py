@@ -120,6 +120,6 @@ def test_a_policy_that_is_put_back_at_once_is_not_judged(monkeypatch: pytest.Mon
 
 def test_who_is_let_in_by_no_policy_cannot_be_cut_off_by_one() -> None:
     net = Network({"from": [OTHERS]})
-    with pytest.raises(Refusal, match="No network policy"):
+    with pytest.raises(Refusal, match="No NetworkPolicy"):
         cut_off().precheck(net.fake.as_cluster())
     assert not net.fake.mutations

@@ -280,6 +280,6 @@ def test_all_machines_lose_their_power_with_their_end_written_down() -> None:
     injection = runs.inject(ClusterPowerOff(nodes, 120))  # type: ignore[arg-type]
     (intent,) = read_all(cluster.as_cluster())
     assert [remedy.machine for remedy in intent.remedies] == ["one", "three", "two"]  # type: ignore[union-attr]
-    assert injection.proof == "3 machines without power"
+    assert injection.proof == "3 nodes without power"
     assert "ready" in runs.end(injection)
     assert nodes.calls == ["power_off_all 120", "power_on_all"]

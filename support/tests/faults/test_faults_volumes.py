@@ -121,7 +121,7 @@ def test_halt_waits_for_the_successor_of_a_pod_that_is_away() -> None:
     runner(cluster).inject(full())
     pod = cluster.objects.pop(("pods", "shop", "db-0"))
     (told,) = halt(cluster.as_cluster(), OnPlatform(None))  # type: ignore[arg-type]
-    assert "db-0 is away" in told
+    assert "db-0 is missing" in told
     assert len(read_all(cluster.as_cluster())) == 1
     pod["metadata"]["uid"] = "another"
     cluster.objects["pods", "shop", "db-0"] = pod

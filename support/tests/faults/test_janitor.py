@@ -119,7 +119,7 @@ def test_a_fault_past_its_time_is_mended(world: World) -> None:
     world.let_pass(62)
     assert world.api.commands == [["sh", "-c", "resume"]]
     assert world.api.intents == {}
-    assert "its time is over: mended" in world.log[0]
+    assert "its time is over: reverted" in world.log[0]
 
 
 def test_the_faults_of_a_dead_run_are_mended_half_a_minute_after_its_last_sign(world: World) -> None:
@@ -132,7 +132,7 @@ def test_the_faults_of_a_dead_run_are_mended_half_a_minute_after_its_last_sign(w
     assert world.api.commands == [["sh", "-c", "resume"]]
     world.let_pass(2)
     assert world.api.leases == {}
-    assert "nothing left to mend" in world.log[-1]
+    assert "nothing left to revert" in world.log[-1]
 
 
 def test_the_probes_and_the_load_of_a_dead_run_are_ended_and_nobody_elses(world: World) -> None:
@@ -187,7 +187,7 @@ def test_what_cannot_be_mended_is_tried_again_at_the_next_look(world: World) -> 
     world.let_pass(4)
     assert len(world.api.commands) == 2
     assert len(world.api.intents) == 1
-    assert "not mended" in world.log[0]
+    assert "not reverted" in world.log[0]
 
 
 def test_a_pod_that_was_replaced_needs_no_mending(world: World) -> None:

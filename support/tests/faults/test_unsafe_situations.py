@@ -206,10 +206,15 @@ CASES = [
     # The cluster
     Case("another context", "under the context test only", context="production"),
     Case("another cluster", "another cluster", kube={"fingerprint": "uid-of-the-right-one"}),
-    Case("cluster cannot be told", "Nobody could", fails("namespaces/kube-system", 403), kube={"fingerprint": "x"}),
-    Case("namespace cannot be read", "Nobody could", fails(f"namespaces/{NS}", 403)),
-    Case("server in trouble", "Nobody could", fails("/pods", 500)),
-    Case("server silent", "Nobody could", fails("/configmaps", 0)),
+    Case(
+        "cluster cannot be told",
+        "could not be completed",
+        fails("namespaces/kube-system", 403),
+        kube={"fingerprint": "x"},
+    ),
+    Case("namespace cannot be read", "could not be completed", fails(f"namespaces/{NS}", 403)),
+    Case("server in trouble", "could not be completed", fails("/pods", 500)),
+    Case("server silent", "could not be completed", fails("/configmaps", 0)),
     # Rights, asked beforehand
     Case("may not delete", "may not delete pods", forbid("delete", "pods")),
     Case("may not run commands", "may not create pods/exec", forbid("create", "pods/exec"), frozen(0)),
@@ -218,17 +223,17 @@ CASES = [
     Case("may not strike out intents", "may not delete configmaps", forbid("delete", "configmaps")),
     Case("may not show life", "may not create leases", forbid("create", "leases")),
     Case("may not see machines", "may not list nodes", forbid("list", "nodes"), powerless("two")),
-    Case("rights cannot be asked", "Nobody could", fails("selfsubjectaccessreviews", 403)),
+    Case("rights cannot be asked", "could not be completed", fails("selfsubjectaccessreviews", 403)),
     # Other faults and runs
     Case("fault of another run", "still open", open_fault("other")),
     Case("fault of another run, ours beside it", "still open", open_fault("other"), alongside=True),
     Case("own fault not meant", "still open", open_fault(RUN)),
     Case("same target hit twice", "still open", open_fault(RUN, f"{NS}/db-0 (by force)"), alongside=True),
     Case("too many at once", "4 faults are open", open_fault(RUN, count=4), alongside=True),
-    Case("intents cannot be read", "Nobody could", fails("/configmaps", 403)),
-    # Nobody would mend
-    Case("no life sign", "Nobody would mend", lambda api: api.drop("leases", f"run-{RUN}", OWN)),
-    Case("no janitor", "Nobody would mend", lambda api: api.drop("deployments", "janitor", OWN)),
+    Case("intents cannot be read", "could not be completed", fails("/configmaps", 403)),
+    # Lease is missing
+    Case("no life sign", "Lease is missing", lambda api: api.drop("leases", f"run-{RUN}", OWN)),
+    Case("no janitor", "Lease is missing", lambda api: api.drop("deployments", "janitor", OWN)),
     Case("janitor away", "The janitor", lambda api: api.get("deployments", "janitor", OWN).update(status={})),
     # The system is not whole
     Case("instance not ready", "db-2 in jewelry-shop is not ready", spoil_pod(phase="Running", **AWAY)),
@@ -262,7 +267,7 @@ CASES = [
             ("machine", powerless("two")),
         )
     ),
-    Case("instances cannot be read", "Nobody could", fails("/pods", 403)),
+    Case("instances cannot be read", "could not be completed", fails("/pods", 403)),
     # Reach
     Case("no such instance", "There is no pod db-9", fault=deleted("db-9")),
     Case(
@@ -291,19 +296,19 @@ CASES = [
             ("a job's", joined_by(READY, "Job/migrate")),
         )
     ),
-    Case("everything", "Whom it hits is not said", fault=Sweep(NS), destructive=False),
+    Case("everything", "names no pods", fault=Sweep(NS), destructive=False),
     Case("an instance named twice", "named twice", fault=frozen(0, 0)),
     Case("too long", "is not allowed", fault=frozen(0, seconds=601)),
     Case("for ever", "is not allowed", fault=frozen(0, seconds=float("inf"))),
     Case("ending before it begins", "is not allowed", fault=frozen(0, seconds=-1)),
     Case("machine too long away", "is not allowed", fault=powerless("two", 3600)),
     # Machines
-    Case("machine not allowed", "does not allow to take machines", fault=powerless("two"), destructive=False),
+    Case("machine not allowed", "does not allow node faults", fault=powerless("two"), destructive=False),
     Case("another machine cordoned", "three is not ready", lambda api: cordon(api, "three"), powerless("two")),
     Case("control plane without power", "carries the control plane", fault=powerless("one")),
     Case("control plane cut off", "control plane", fault=NodeCutOff(Untouched(), "one", 9)),  # type: ignore[arg-type]
     Case("control plane frozen", "control plane", fault=NodeFrozen(Untouched(), "one", 9)),  # type: ignore[arg-type]
-    Case("no such machine", "There is no machine four", fault=powerless("four")),
+    Case("no such machine", "There is no node four", fault=powerless("four")),
     Case(
         "another machine away",
         "three is not ready",
@@ -374,7 +379,7 @@ DESK_CASES = [
     Case("no namespace", "There is no namespace", lambda api: api.drop("namespaces", NS)),
     Case("system in default", "Nothing is ever broken", kube={"namespace": "default"}),
     Case("no right to keep records", "may not create configmaps", forbid("create", "configmaps")),
-    Case("cluster in trouble", "Nobody could", fails(f"namespaces/{NS}", 500)),
+    Case("cluster in trouble", "could not be verified", fails(f"namespaces/{NS}", 500)),
 ]
 
 

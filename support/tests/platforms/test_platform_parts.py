@@ -145,9 +145,9 @@ def test_a_complete_cluster_lacks_nothing() -> None:
 @pytest.mark.parametrize(
     ("items", "lacking"),
     [
-        ([_node(ready="Unknown"), *WORKLOADS], ["machine holdfast-1"]),
-        (WORKLOADS, ["machine holdfast-1"]),
-        ([_node(heartbeat="2025-10-09T08:50:00Z"), *WORKLOADS], ["machine holdfast-1"]),
+        ([_node(ready="Unknown"), *WORKLOADS], ["node holdfast-1"]),
+        (WORKLOADS, ["node holdfast-1"]),
+        ([_node(heartbeat="2025-10-09T08:50:00Z"), *WORKLOADS], ["node holdfast-1"]),
         ([_node(), *WORKLOADS[:3]], ["add-ons"]),
         ([_node(), *WORKLOADS[:3], _workload("f", ready=0)], ["f"]),
         ([_node(), *WORKLOADS, _pod(started="2025-10-09T08:50:00Z")], ["coredns-1"]),
