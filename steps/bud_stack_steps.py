@@ -55,26 +55,31 @@ def somebody_does_on_platform(context: BehaveContext, does: Deed) -> None:
     does(platform_of(context.world))
 
 
-@then("it is accepted {proviso:Proviso}")
+@then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
 def it_is_accepted(context: BehaveContext, proviso: str) -> None:
     """What was refused is tried as it is allowed: whoever refuses everything keeps no promise."""
     checks.demand_accepted(context.world, proviso)
 
 
-@then("it is refused everywhere within {limit:Duration} because {reason:Reason}")
+@then("the old key is refused everywhere within {limit:Duration} because {reason:Reason}")
+@then("a question to the model is refused everywhere within {limit:Duration} because {reason:Reason}")
+@then(
+    "the old session is refused everywhere within {limit:Duration} because {reason:Reason}",
+    formerly="it is refused everywhere within {limit:Duration} because {reason:Reason}",
+)
 def it_is_refused_soon(context: BehaveContext, limit: Duration, reason: str) -> None:
     """What has worked until a moment ago is tried at every instance."""
     checks.demand_refused_soon(context.world, limit, context.world.installation.reason(reason))
 
 
-@then("everybody gets the same answer")
+@then("every attempt gets the same answer", formerly="everybody gets the same answer")
 def everybody_gets_the_same(context: BehaveContext) -> None:
     """Status, code and sentence are equal, so nobody learns which case it was."""
     asked = context.world.things.latest(Requests)
     expect(asked, checks.are_alike(), "The refusal tells whether an account exists, or what else was wrong")
 
 
-@then("exactly one of them succeeds")
+@then("exactly one of these requests succeeds", formerly="exactly one of them succeeds")
 def exactly_one_succeeds(context: BehaveContext) -> None:
     """All others are told why not."""
     expect(context.world.things.get(checks.Race), checks.has_one_winner(), "Not exactly one of them succeeded")
@@ -133,34 +138,49 @@ def totals_are_right(context: BehaveContext) -> None:
     expect(found, nothing_wrong("totals that add up"), "A total that the customer sees is wrong")
 
 
-@then("the one for more users has more instances, and answers at least {share:Percent} more questions")
+@then(
+    "the model for more users has more instances, and answers at least {share:Percent} more questions",
+    formerly="the one for more users has more instances, and answers at least {share:Percent} more questions",
+)
 def more_users_get_more(context: BehaveContext, share: Decimal) -> None:
     """Each gets as many questions as it can take, one after the other."""
     expect(asking.measure(platform_of(context.world)), asking.grows_by(share), "More users do not get more answers")
 
 
-@then("ended sessions, revoked keys and unknown keys have opened nothing")
+@then(
+    "ended sessions, revoked keys and unknown keys were never accepted",
+    formerly="ended sessions, revoked keys and unknown keys have opened nothing",
+)
 def closed_stays_closed(context: BehaveContext) -> None:
     """Each of them was tried every second since the failure began."""
     tried = customers.tried_in_vain(context.world.traffic, context.world.incident.fault)
     expect(tried, customers.opened_nothing(), "Something that has ended was accepted")
 
 
-@then("whoever was not served was told within {limit:Duration} that the database is away")
+@then(
+    "every customer who was not served was told within {limit:Duration} that the database is away",
+    formerly="whoever was not served was told within {limit:Duration} that the database is away",
+)
 def unserved_were_told(context: BehaveContext, limit: Duration) -> None:
     """Or that nobody knows whether it was done; nobody was left without an answer."""
     refused = served.refusals(context.world.incident).attempts
     expect(refused, customers.were_told_why(limit), "Customers were not told clearly why they are not served")
 
 
-@then("it shows within {limit:Duration} that every part works")
+@then(
+    "the health check shows within {limit:Duration} that every part works",
+    formerly="it shows within {limit:Duration} that every part works",
+)
 def health_is_good(context: BehaveContext, limit: Duration) -> None:
     """Each has done a piece of its real work."""
     seen = context.world.things.get(health.Health)
     expect(seen, health.finds_all_working(limit), "Not every part of the platform works")
 
 
-@then("it names the {one:Part} and the {other:Part}, and nothing else")
+@then(
+    "the health check names the {one:Part} and the {other:Part}, and nothing else",
+    formerly="it names the {one:Part} and the {other:Part}, and nothing else",
+)
 def health_names_both(context: BehaveContext, one: str, other: str) -> None:
     """Whatever their status pages say."""
     seen = context.world.things.get(health.Health)
@@ -188,7 +208,10 @@ def another_customer_has_model(context: BehaveContext) -> None:
     orders.add_neighbour(platform_of(context.world))
 
 
-@given("there are a small, cheap cluster and a large, dear one")
+@given(
+    "there are a small, cheap cluster and a large, expensive cluster",
+    formerly="there are a small, cheap cluster and a large, dear one",
+)
 def there_are_two_clusters(context: BehaveContext) -> None:
     """Both are available, and empty."""
     suggestions.add_two_clusters(platform_of(context.world))
@@ -230,7 +253,10 @@ def operator_is_told(context: BehaveContext, limit: Duration, cause: progress.Ca
     progress.demand_failed(context.world, limit, cause)
 
 
-@then("its steps were reported in order, and nothing went back")
+@then(
+    "the steps of the work were reported in order, and the progress never went back",
+    formerly="its steps were reported in order, and nothing went back",
+)
 def steps_were_in_order(context: BehaveContext) -> None:
     """At every look from start to end; the remaining time never grew."""
     progress.demand_of_each(
@@ -238,20 +264,31 @@ def steps_were_in_order(context: BehaveContext) -> None:
     )
 
 
-@then("it was not offered before its last step")
+@then("the cluster was not listed before the last step")
+@then("the model was not offered to customers before the last step", formerly="it was not offered before its last step")
 def it_was_not_offered_early(context: BehaveContext) -> None:
     """Until then a cluster was in no list, and the gateway did not know a model."""
     progress.demand_of_each(context.world, progress.was_not_offered_early(), "Something unfinished was offered")
 
 
-@then("it is really there, once and as it was entered")
+@then("each model runs exactly once, with the settings that were entered")
+@then("the cloud model is listed exactly once, with the settings that were entered")
+@then("the cluster is listed exactly once, with its real size")
+@then("the new cluster or model exists exactly once, with the settings that were entered")
+@then(
+    "the model runs exactly once, with the settings that were entered",
+    formerly="it is really there, once and as it was entered",
+)
 def it_is_really_there(context: BehaveContext) -> None:
     """At the first look: in the platform's lists, in its databases, and in the chosen cluster alone."""
     found = witnesses.untrue(platform_of(context.world))
     expect(found, nothing_wrong("what the platform shows, and was told"), "What the platform shows is not so")
 
 
-@then("nothing of it is left after {limit:Duration}")
+@then("nothing of the failed model is left after {limit:Duration}")
+@then("nothing of the new cluster is left after {limit:Duration}")
+@then("nothing of the cancelled work is left after {limit:Duration}")
+@then("nothing of the model is left after {limit:Duration}", formerly="nothing of it is left after {limit:Duration}")
 def nothing_of_it_is_left(context: BehaveContext, limit: Duration) -> None:
     """No row, no object in the cluster, no route and no name; from the button on, or from the cancellation."""
     witnesses.demand_nothing_left(context.world, limit)
@@ -282,7 +319,10 @@ def work_goes_on(context: BehaveContext, limit: Duration) -> None:
     troubles.demand_resumed(context.world, limit)
 
 
-@then("the form is where it was, or has failed with the reason")
+@then(
+    "the form is still at the same step, or shows why it has failed",
+    formerly="the form is where it was, or has failed with the reason",
+)
 def form_is_not_lost(context: BehaveContext) -> None:
     """It never counts as work under way that nobody does."""
     found = troubles.lost_place(platform_of(context.world))
@@ -301,7 +341,7 @@ def every_step_is_reported(context: BehaveContext, limit: Duration) -> None:
     messages.demand_all_arrived(context.world, limit)
 
 
-@then("both are set aside within {limit:Duration}")
+@then("both messages are set aside within {limit:Duration}", formerly="both are set aside within {limit:Duration}")
 def messages_are_set_aside(context: BehaveContext, limit: Duration) -> None:
     """The unreadable messages are where somebody can look at them."""
     messages.demand_set_aside(context.world, limit)
@@ -313,7 +353,7 @@ def platform_shows(context: BehaveContext, complaints: Callable[[BudStack], list
     troubles.demand_shown(context.world, complaints, limit)
 
 
-@then("no model can be deployed to it")
+@then("no model can be deployed to the cluster", formerly="no model can be deployed to it")
 def no_model_can_be_deployed(context: BehaveContext) -> None:
     """Whoever chooses the cluster is told that it is not available."""
     tried = mistakes.choose_anyway(platform_of(context.world))
@@ -326,7 +366,7 @@ def model_answers_again(context: BehaveContext, limit: Duration) -> None:
     troubles.demand_back(context.world, limit)
 
 
-@then("all of this took at most {limit:Duration}")
+@then("the whole scenario took at most {limit:Duration}", formerly="all of this took at most {limit:Duration}")
 def all_took_at_most(context: BehaveContext, limit: Duration) -> None:
     """From the beginning of the scenario."""
     took = SYSTEM_CLOCK.now() - platform_of(context.world).begun

@@ -70,7 +70,10 @@ def stock_and_price_are_shown(context: BehaveContext) -> None:
     )
 
 
-@then("the right {part:Shown} is shown, and the rest is said to be missing")
+@then(
+    "the right {part:Shown} is shown, and the other figure is marked as missing",
+    formerly="the right {part:Shown} is shown, and the rest is said to be missing",
+)
 def only_one_part_is_shown(context: BehaveContext, part: str) -> None:
     """The other one is said to be missing, and nobody has invented a figure."""
     expect(pages.beside_stored(context.world), pages.show([part]), f"A page does not show the right {part} alone")
@@ -107,7 +110,7 @@ def it_is_refused_because_few_are_left(context: BehaveContext, pieces: int) -> N
     expect(context.world.things.get(orders.Orders), matcher, "An order for too much was not refused as promised")
 
 
-@given("the report worker is busy with a stock report")
+@given("the report worker is busy with a stock report", disruptive=True)
 def worker_is_busy(context: BehaveContext) -> None:
     """It has begun, and waits for the figures of the stock service."""
     context.world.things.put(reports.keep_busy(context.world))
@@ -144,26 +147,35 @@ def report_has_failed(context: BehaveContext, limit: Duration, service: str) -> 
     reports.demand_failed(context.world, limit, service)
 
 
-@when("somebody {staff:Staff} the right token simulates a failure of the stock service")
+@when(
+    "a caller {staff:Staff} the right token simulates a failure of the stock service",
+    formerly="somebody {staff:Staff} the right token simulates a failure of the stock service",
+)
 def somebody_simulates_failure(context: BehaveContext, staff: bool) -> None:
     """Only staff have the token."""
     context.world.things.put(health.simulate(context.world, staff=staff))
 
 
-@then("it says that every service works")
+@then("the health check says that every service works", formerly="it says that every service works")
 def every_service_works(context: BehaveContext) -> None:
     """Each service behind the gateway is named."""
     expect(context.world.things.get(health.HealthCheck), health.names_as_broken([]), "Not every service is healthy")
 
 
-@then("it says that only the {service:Part} does not work")
+@then(
+    "the health check says that only the {service:Part} does not work",
+    formerly="it says that only the {service:Part} does not work",
+)
 def only_one_service_is_broken(context: BehaveContext, service: str) -> None:
     """Whoever is called at night knows where to look."""
     matcher = health.names_as_broken([service])
     expect(context.world.things.get(health.HealthCheck), matcher, f"The health check does not name the {service} alone")
 
 
-@when("customers look at goods, mistype, and buy what is there and what is not")
+@when(
+    "customers open known and unknown products, and send good, faulty and too large orders",
+    formerly="customers look at goods, mistype, and buy what is there and what is not",
+)
 def customers_live_a_day(context: BehaveContext) -> None:
     """Each of these as often as the product has pieces; the counters of the gateway are read all the while."""
     counted, logged = busy_day.live(context.world)

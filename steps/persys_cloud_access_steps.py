@@ -12,7 +12,7 @@ from holdfast_examples.persys_cloud.binding.access import certificates, decoys, 
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 
-@when("somebody sends {message:Message}")
+@when("a caller sends {message:Message}", formerly="somebody sends {message:Message}")
 def somebody_sends(context: BehaveContext, message: Callable[[World], Attempt]) -> None:
     """Signed with the shared key, and beside it one that is just right."""
     context.world.things.put(message(context.world))
@@ -24,7 +24,7 @@ def person_signs_in(context: BehaveContext) -> None:
     context.world.things.put(github.sign_in(cloud_of(context.world)))
 
 
-@then("the correct request beside it is accepted")
+@then("a correct request of the same kind is accepted", formerly="the correct request beside it is accepted")
 def correct_request_is_accepted(context: BehaveContext) -> None:
     """So the refusal was for the mistake alone; a command is carried out once."""
     turned_down.demand_correct_accepted(context.world)

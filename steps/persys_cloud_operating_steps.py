@@ -27,13 +27,16 @@ def every_server_has_workloads(context: BehaveContext) -> None:
     servers.fill_every_server(context.world)
 
 
-@given("this server has three more that run, and eleven on their way from a slow repository")
+@given(
+    "this server runs three more workloads, and is fetching eleven from a slow repository",
+    formerly="this server has three more that run, and eleven on their way from a slow repository",
+)
 def server_is_busy(context: BehaveContext) -> None:
     """None of them fits another server."""
     servers.keep_busy(context.world)
 
 
-@given("the figures of all parts have been read")
+@given("the metrics of all parts have been read", formerly="the figures of all parts have been read")
 def figures_have_been_read(context: BehaveContext) -> None:
     """Everything that is done from now on must show in them."""
     counts.read_before(context.world)
@@ -81,7 +84,10 @@ def gateways_use(context: BehaveContext, source: str, limit: Duration) -> None:
     announced.demand_source(context.world, source, limit)
 
 
-@then("exactly one scheduler leads at each of {looks:Count} looks")
+@then(
+    "exactly one scheduler leads in each of {looks:Count} checks",
+    formerly="exactly one scheduler leads at each of {looks:Count} looks",
+)
 def one_scheduler_leads(context: BehaveContext, looks: int) -> None:
     """By its own word, and the database names the same one."""
     leading.demand_one(context.world, looks)
@@ -93,13 +99,19 @@ def another_scheduler_leads(context: BehaveContext, limit: Duration) -> None:
     leading.demand_another(context.world, limit)
 
 
-@then("it is registered with its size and labels within {limit:Duration} after its start")
+@then(
+    "the new server is registered with its size and labels within {limit:Duration} after its start",
+    formerly="it is registered with its size and labels within {limit:Duration} after its start",
+)
 def new_server_is_registered(context: BehaveContext, limit: Duration) -> None:
     """As its own settings have them, and its name leads to it."""
     servers.demand_registered(context.world, limit)
 
 
-@then("a workload runs on it within {limit:Duration} after its start")
+@then(
+    "the new server runs a workload within {limit:Duration} after its start",
+    formerly="a workload runs on it within {limit:Duration} after its start",
+)
 def new_server_works(context: BehaveContext, limit: Duration) -> None:
     """One of those that customers go on ordering."""
     servers.demand_working(context.world, limit)
@@ -111,13 +123,16 @@ def server_is_inactive(context: BehaveContext, limit: Duration) -> None:
     servers.demand_inactive(context.world, limit)
 
 
-@then("its workloads run on other servers within {limit:Duration}")
+@then(
+    "the workloads of this server run on other servers within {limit:Duration}",
+    formerly="its workloads run on other servers within {limit:Duration}",
+)
 def workloads_have_moved(context: BehaveContext, limit: Duration) -> None:
     """And answer there; what fits no other server says that it waits."""
     servers.demand_moved(context.world, limit)
 
 
-@then("it is placed on the only server that fits")
+@then("the workload is placed on the only server that fits", formerly="it is placed on the only server that fits")
 def placed_where_it_fits(context: BehaveContext) -> None:
     """By the answer, the record, the engines and the scheduler's log."""
     room.demand_fitting(context.world)
@@ -129,7 +144,10 @@ def refusal_names_each_server(context: BehaveContext) -> None:
     room.demand_reasons(context.world)
 
 
-@then("each server has got exactly as many as it has room for")
+@then(
+    "each server has got exactly as many workloads as it has room for",
+    formerly="each server has got exactly as many as it has room for",
+)
 def servers_are_full(context: BehaveContext) -> None:
     """Not one more, and not one less."""
     room.demand_as_many_as_fit(context.world)
@@ -141,7 +159,10 @@ def never_overbooked(context: BehaveContext) -> None:
     room.demand_never_overbooked(context.world)
 
 
-@then("no server has more than {most:Count} workloads more than another")
+@then(
+    "the fullest server has at most {most:Count} workloads more than the emptiest",
+    formerly="no server has more than {most:Count} workloads more than another",
+)
 def workloads_are_spread(context: BehaveContext, most: int) -> None:
     """Counted at the engines."""
     room.demand_spread(context.world, most)
@@ -165,7 +186,9 @@ def orders_had_answers(context: BehaveContext, limit: Duration) -> None:
     order_book.demand_answered(context.world, limit)
 
 
-@then("orders were refused with the reason meanwhile")
+@then(
+    "orders during the failure were refused with the reason", formerly="orders were refused with the reason meanwhile"
+)
 def orders_were_refused(context: BehaveContext) -> None:
     """Nobody was told that something is done that could not be."""
     order_book.demand_refused_with_reason(context.world)
@@ -189,7 +212,10 @@ def pages_are_quick(context: BehaveContext, share: Decimal, limit: Duration) -> 
     speed.demand_quick(context.world, float(share), limit)
 
 
-@then("memory, files, threads, disks and records are back at their level within {limit:Duration}")
+@then(
+    "memory, files, threads, disks and records are back at their earlier level within {limit:Duration}",
+    formerly="memory, files, threads, disks and records are back at their level within {limit:Duration}",
+)
 def everything_is_free_again(context: BehaveContext, limit: Duration) -> None:
     """That after the warm-up; memory may stay a fifth above it."""
     leaks.demand_free(context.world, limit)
@@ -201,19 +227,28 @@ def last_orders_are_as_quick(context: BehaveContext, share: Decimal) -> None:
     leaks.demand_as_quick(context.world, float(share))
 
 
-@then("the figures show exactly these requests, workloads and repairs")
+@then(
+    "the metrics show exactly these requests, workloads and repairs",
+    formerly="the figures show exactly these requests, workloads and repairs",
+)
 def figures_are_true(context: BehaveContext) -> None:
     """Added up over all instances; a figure that is missing is not taken for zero."""
     counts.demand_risen(context.world)
 
 
-@then("the figures have no series for single workloads")
+@then(
+    "the number of metrics does not grow with the number of workloads",
+    formerly="the figures have no series for single workloads",
+)
 def figures_do_not_grow(context: BehaveContext) -> None:
     """Their number does not grow with that of the workloads."""
     counts.demand_no_new_series(context.world)
 
 
-@then("the logs tell its course in the order of time within {limit:Duration}, and no error")
+@then(
+    "the logs show the repaired order step by step within {limit:Duration}, and no error",
+    formerly="the logs tell its course in the order of time within {limit:Duration}, and no error",
+)
 def logs_tell_the_course(context: BehaveContext, limit: Duration) -> None:
     """From the choice of a server to the repair, under the number of the order."""
     trails.demand_in_order(context.world, limit)

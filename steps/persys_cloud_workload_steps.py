@@ -26,11 +26,11 @@ from holdfast_examples.persys_cloud.binding.workloads.kinds import Kind
 
 @given("{kind:Ordered} is running")
 def workload_is_running(context: BehaveContext, kind: Kind) -> None:
-    """A customer has ordered it. The next sentences call it "it", and the server that runs it "this server"."""
+    """A customer has ordered it. The next sentences call the server that runs it "this server"."""
     ordering.have(context.world, [kind(cloud_of(context.world))])
 
 
-@given("it has written something into its volume")
+@given("the web server has written a file into its volume", formerly="it has written something into its volume")
 def volume_is_written(context: BehaveContext) -> None:
     """The web server has a file there."""
     details.write_into_volume(context.world)
@@ -42,7 +42,10 @@ def server_has_bystanders(context: BehaveContext) -> None:
     bystanders.gather(context.world)
 
 
-@given("somebody else runs a program with a similar name there")
+@given(
+    "this server runs a program with a similar name that the platform did not start",
+    formerly="somebody else runs a program with a similar name there",
+)
 def server_has_foreign_program(context: BehaveContext) -> None:
     """Not through the platform. It is watched together with the other workloads."""
     bystanders.start_foreign(context.world)
@@ -50,13 +53,13 @@ def server_has_foreign_program(context: BehaveContext) -> None:
 
 @when("a customer orders {kind:Ordered}")
 def customer_orders(context: BehaveContext, kind: Kind) -> None:
-    """At the gateway, with a customer's certificate. The next sentences call it "it"."""
+    """At the gateway, with a customer's certificate. The next sentences call it "the workload"."""
     ordering.place(context.world, [kind(cloud_of(context.world))])
 
 
 @when("another customer orders {kind:Ordered}")
 def another_customer_orders(context: BehaveContext, kind: Kind) -> None:
-    """The same, but "it" stays what it was."""
+    """The same, but "the first order" stays the one that the next sentences check."""
     ordering.place(context.world, [kind(cloud_of(context.world))], meant=False)
 
 
@@ -72,14 +75,14 @@ def customer_does(context: BehaveContext, errand: Callable[[World], object]) -> 
     context.world.things.put(errand(context.world))
 
 
-@when("the customer {goal:Wish} it")
+@when("the customer {goal:Wish} the failed workload")
+@when("the customer {goal:Wish} the web server", formerly="the customer {goal:Wish} it")
 def customer_wishes(context: BehaveContext, goal: str) -> None:
     """At the gateway."""
     ordering.wish(context.world, cloud_of(context.world).it, goal)
 
 
-@when("it is {what:Mishap} on its server")
-@when("the web server is {what:Mishap} on its server")
+@when("the web server is {what:Mishap} on its server", formerly="it is {what:Mishap} on its server")
 def mishap_happens(context: BehaveContext, what: str) -> None:
     """At the container engine, past the platform; its port is asked all the time from then on."""
     mishaps.happen(context.world, what)
@@ -111,7 +114,11 @@ def every_workload_runs_again(context: BehaveContext, limit: Duration) -> None:
     sights.demand_running(context.world, limit)
 
 
-@then("it is shown as {status:Status} within {limit:Duration}")
+@then("the web server is shown as {status:Status} within {limit:Duration}")
+@then(
+    "the workload is shown as {status:Status} within {limit:Duration}",
+    formerly="it is shown as {status:Status} within {limit:Duration}",
+)
 @then("the first order is shown as {status:Status} within {limit:Duration}")
 @then("the web servers are shown as {status:Status} within {limit:Duration}")
 @then("the jobs are shown as {status:Status} within {limit:Duration}")
@@ -120,31 +127,39 @@ def status_is_shown(context: BehaveContext, status: str, limit: Duration) -> Non
     sights.demand_status(context.world, status, limit)
 
 
-@then("every status has followed the server within {limit:Duration}, and none went before it")
+@then(
+    "the status showed every change on the server within {limit:Duration}, and never too early",
+    formerly="every status has followed the server within {limit:Duration}, and none went before it",
+)
 def status_has_been_true(context: BehaveContext, limit: Duration) -> None:
     """Every change of each record, from the order on, beside what the engine has done."""
     stories.demand_true(context.world, limit)
 
 
-@then("nothing of it is left within {limit:Duration}")
+@then(
+    "nothing of the removed workload is left within {limit:Duration}",
+    formerly="nothing of it is left within {limit:Duration}",
+)
 def nothing_is_left_of_it(context: BehaveContext, limit: Duration) -> None:
     """No record, no container, no volume."""
     sights.demand_gone(context.world, limit)
 
 
-@then("it has exactly the settings that were ordered")
+@then(
+    "the workload has exactly the settings that were ordered", formerly="it has exactly the settings that were ordered"
+)
 def settings_are_as_ordered(context: BehaveContext) -> None:
     """In the record, at the engine, and as it tells them itself; and no variable, port, volume or right beside."""
     details.demand_as_ordered(context.world)
 
 
-@then("its volume still holds what it has written")
+@then("the volume of the web server still holds the file", formerly="its volume still holds what it has written")
 def volume_is_kept(context: BehaveContext) -> None:
     """The new container finds the file of the old one."""
     details.demand_volume_kept(context.world)
 
 
-@then("it was started exactly once")
+@then("the workload was started exactly once", formerly="it was started exactly once")
 def started_once(context: BehaveContext) -> None:
     """All answers name the same workload and server, and the engine has started one container, once."""
     ordering.demand_started_once(context.world)
@@ -156,21 +171,27 @@ def output_can_be_read(context: BehaveContext, limit: Duration) -> None:
     printed.demand_readable(context.world, limit)
 
 
-@then("its port has answered again within {limit:Duration}")
+@then(
+    "the port of the web server has answered again within {limit:Duration}",
+    formerly="its port has answered again within {limit:Duration}",
+)
 def port_answers_again(context: BehaveContext, limit: Duration) -> None:
     """From the loss to the first answer after which none failed."""
     mishaps.demand_port_back(context.world, limit)
 
 
-@then("the platform has repaired it exactly once")
+@then("the platform has repaired the web server exactly once", formerly="the platform has repaired it exactly once")
 def repaired_once(context: BehaveContext) -> None:
     """Record, log and engine tell of one repair, and the engine's own restart function is off."""
     mishaps.demand_repaired_once(context.world)
 
 
-@then("it is not repaired a second time after the failure has ended")
+@then(
+    "the web server is not repaired a second time after the failure has ended",
+    formerly="it is not repaired a second time after the failure has ended",
+)
 def not_repaired_twice(context: BehaveContext) -> None:
-    """Whoever wakes up does not act on what he knew."""
+    """A former leader that resumes does not act on its stale state."""
     mishaps.demand_no_second_repair(context.world)
 
 
@@ -186,19 +207,26 @@ def others_are_left_alone(context: BehaveContext, span: Duration) -> None:
     bystanders.demand_left_alone(context.world, span)
 
 
-@then("it was tried {attempts:Count} times, with growing pauses")
+@then(
+    "the failed workload was tried {attempts:Count} times, with growing pauses",
+    formerly="it was tried {attempts:Count} times, with growing pauses",
+)
 def tried_so_often(context: BehaveContext, attempts: int) -> None:
     """Counted at the engine, or in the log of the agent where there was nothing to start."""
     retries.demand_tried(context.world, attempts)
 
 
-@then("for {span:Duration} it is not tried again")
+@then(
+    "for {span:Duration} the failed workload is not tried again", formerly="for {span:Duration} it is not tried again"
+)
 def not_tried_again(context: BehaveContext, span: Duration) -> None:
     """The platform has given up."""
     retries.demand_left_alone(context.world, span)
 
 
-@then("it is tried again within {limit:Duration}")
+@then(
+    "the failed workload is tried again within {limit:Duration}", formerly="it is tried again within {limit:Duration}"
+)
 def tried_again(context: BehaveContext, limit: Duration) -> None:
     """Because its customer has asked for it."""
     retries.demand_tried_again(context.world, limit)
@@ -212,7 +240,7 @@ def refusals_name_the_field(context: BehaveContext) -> None:
 
 @then("the good orders are all accepted, as quickly as before")
 def good_orders_are_undisturbed(context: BehaveContext) -> None:
-    """Nobody notices the faulty orders of somebody else."""
+    """The faulty orders of one customer do not slow down another."""
     faulty.demand_undisturbed(context.world)
 
 

@@ -22,7 +22,11 @@ def pause_is_set(context: BehaveContext, pause: Duration) -> None:
     rollout.set_pause(context.world, pause)
 
 
-@when("{number:Count} {people:People} come after each of these changes of the roll-out:", disruptive=True)
+@when(
+    "{number:Count} {people:People} use the marketplace after each of these roll-out changes:",
+    formerly="{number:Count} {people:People} come after each of these changes of the roll-out:",
+    disruptive=True,
+)
 def customers_come_after_changes(context: BehaveContext, number: int, people: str) -> None:
     """The same ones each time, with a restart of the monolith before they come."""
     context.world.things.put(rollout.grow(context.world, people, number, context.table))
@@ -34,13 +38,16 @@ def monolith_serves_everybody(context: BehaveContext) -> None:
     expect(context.world.things.get(rollout.Steps), rollout.move_nobody(), "Customers were moved who must not be")
 
 
-@then("its log names each mistyped share")
+@then("the log of the monolith names each mistyped share", formerly="its log names each mistyped share")
 def log_names_mistaken_shares(context: BehaveContext) -> None:
     """The operator can see what was wrong."""
     expect(context.world.things.get(rollout.Steps), rollout.are_refused(), "A mistyped share is not reported")
 
 
-@then("the announced share of them is moved each time")
+@then(
+    "the announced share of customers is served by the listings service each time",
+    formerly="the announced share of them is moved each time",
+)
 def announced_share_is_moved(context: BehaveContext) -> None:
     """Nobody at 0 %, everybody at 100 %, and nearly as many as announced in between; never the listing of a shop."""
     matcher = rollout.move_the_announced_share()

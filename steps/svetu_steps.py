@@ -52,7 +52,10 @@ def seller_publishes_offers(context: BehaveContext) -> None:
     context.world.things.put(searches.publish(market_of(context.world)))
 
 
-@then("both sides find them by word, category and price within {limit:Duration}")
+@then(
+    "both sides find these listings by word, category and price within {limit:Duration}",
+    formerly="both sides find them by word, category and price within {limit:Duration}",
+)
 def both_sides_find_them(context: BehaveContext, limit: Duration) -> None:
     """Each search finds those that fit it, and no other."""
     searches.demand_found(context.world, limit)
@@ -77,13 +80,19 @@ def few_connections(context: BehaveContext, limit: int) -> None:
     expect(seen, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
 
 
-@then("the listings service was asked once for each request, and has answered itself")
+@then(
+    "the listings service was asked once for each request, and the monolith passed on its answer",
+    formerly="the listings service was asked once for each request, and has answered itself",
+)
 def service_has_answered_itself(context: BehaveContext) -> None:
     """Also where its answer is a refusal: the monolith has neither asked again nor answered in its place."""
     visits.demand_asked_once(context.world)
 
 
-@then("nobody was told that the listing does not exist")
+@then(
+    "no customer was told that an existing listing does not exist",
+    formerly="nobody was told that the listing does not exist",
+)
 def nobody_was_misled(context: BehaveContext) -> None:
     """Whoever asked for it during the failure got it, or an error."""
     seen = customers.since_fault(context.world.incident)
@@ -102,7 +111,10 @@ def customer_asks_until_closed(context: BehaveContext) -> None:
     context.world.things.put(breaker.try_until_closed(context.world))
 
 
-@then("it has taken {trials:Count} successful trials")
+@then(
+    "the circuit breaker has closed after {trials:Count} successful trial calls",
+    formerly="it has taken {trials:Count} successful trials",
+)
 def breaker_has_closed(context: BehaveContext, trials: int) -> None:
     """The listings service had answered exactly so often when the circuit breaker closed."""
     reason = f"The circuit breaker did not close after {trials} successful trials"
@@ -145,7 +157,9 @@ def both_hold_the_same_again(context: BehaveContext, limit: Duration) -> None:
     consistency.demand_same(context.world, limit, after_failure=True)
 
 
-@then("for {span:Duration} nothing is copied")
+@then(
+    "for {span:Duration} no listing is copied to the listings service", formerly="for {span:Duration} nothing is copied"
+)
 def nothing_is_copied(context: BehaveContext, span: Duration) -> None:
     """No new listing leaves the monolith."""
     consistency.demand_nothing_copied(context.world, span)

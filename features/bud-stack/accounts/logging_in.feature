@@ -1,7 +1,7 @@
 Feature: Logging in
 
-  Whoever logs in gets a session: access for a short time, and a code that renews it. Behind it are
-  a customer's models and their bills, so it must open to nobody else, and must end when it is to end.
+  A customer who logs in gets a session: access for a short time, and a code that renews the access.
+  A session opens the customer's models and bills, so it must work for no stranger, and must end on time.
 
   Background:
     Given a customer has an account
@@ -10,29 +10,29 @@ Feature: Logging in
 
     @BS-121 @smoke @critical
     Scenario: Every wrong log-in gets the same refusal
-      When somebody logs in once for each of these mistakes:
-        | mistake                                     |
-        | a wrong password                            |
-        | an unknown address                          |
-        | a deleted account                           |
-        | a customer who wants to be an administrator |
-      Then it is refused because the address or the password is wrong
-      And everybody gets the same answer
+      When a stranger tries to log in once for each of these mistakes:
+        | mistake                                            |
+        | a wrong password                                   |
+        | an unknown address                                 |
+        | a deleted account                                  |
+        | a customer's account at the administrators' log-in |
+      Then each of these requests is refused because the address or the password is wrong
+      And every attempt gets the same answer
       But the customer can log in within 1 second
 
     @BS-123 @critical
     Scenario: Protected pages stay closed to every false session
-      When somebody shows a session at three protected pages once for each of these mistakes:
-        | mistake                           |
-        | nothing at all                    |
-        | random text                       |
-        | one that somebody else has signed |
-        | one that nobody has signed        |
-        | one whose end was changed         |
-      Then it is refused because nobody is logged in
-      And everybody gets the same answer
+      When a stranger opens three protected pages with a false session, once for each of these mistakes:
+        | mistake                |
+        | nothing at all         |
+        | random text            |
+        | a forged signature     |
+        | no signature           |
+        | an altered expiry time |
+      Then each of these requests is refused because nobody is logged in
+      And every attempt gets the same answer
       And nothing stored has changed
-      But it is accepted with a genuine session
+      But the same request is accepted with a genuine session
 
   Rule: Customers stay logged in for the promised time, and no longer
 
@@ -44,26 +44,27 @@ Feature: Logging in
     @BS-124
     Scenario: A renewal code works only once
       When the customer renews the session ten times with one code at the same moment
-      Then exactly one of them succeeds
+      Then exactly one of these requests succeeds
 
     @BS-124
     Scenario: A false renewal code renews nothing
-      When somebody shows a renewal code once for each of these mistakes:
-        | mistake                           |
-        | nothing at all                    |
-        | random text                       |
-        | one that somebody else has signed |
-      Then it is refused because nobody is logged in
-      But it is accepted with a genuine session
+      When a stranger sends a false renewal code once for each of these mistakes:
+        | mistake            |
+        | nothing at all     |
+        | random text        |
+        | a forged signature |
+      Then each of these requests is refused because nobody is logged in
+      But the same request is accepted with a genuine session
 
     @BS-126 @critical
     Scenario Outline: A session ends everywhere when the customer <leaves>
-      "It" is a look at the profile: with the old session, with a new one, and with the old one again.
+      The request is for the customer's profile. The old session is tried again at the end,
+      because a new log-in must not bring it back.
 
       When the customer <leaves>
-      Then it is refused everywhere within 1 second because nobody is logged in
-      But it is accepted in another session
-      And it is refused everywhere within 1 second because nobody is logged in
+      Then the old session is refused everywhere within 1 second because nobody is logged in
+      But the same request is accepted in another session
+      And the old session is refused everywhere within 1 second because nobody is logged in
 
       Examples: Ways to log out
         | leaves                                     |
@@ -73,16 +74,16 @@ Feature: Logging in
     @BS-126
     Scenario: A session ends everywhere when its account is deleted
       When the operator deletes the account of the customer
-      Then it is refused everywhere within 1 second because nobody is logged in
+      Then the old session is refused everywhere within 1 second because nobody is logged in
 
   Rule: Whoever guesses is slowed down, and other customers notice nothing
 
     @BS-141
     Scenario Outline: Whoever <tries> too often from one address must come back later
-      When a stranger <tries> once more than agreed from one address
+      When a stranger <tries> once more than the limit allows from one network address
       Then the last attempt is refused, with a time to come back
-      But it is accepted from other customers
-      And it is accepted after the agreed time
+      But the same request is accepted from other customers
+      And the same request is accepted after the agreed time
 
       Examples: What is counted
         | tries            |
@@ -92,13 +93,13 @@ Feature: Logging in
 
     @BS-141
     Scenario: A forged sender address gives no further attempts
-      When a stranger logs in once more than agreed, and names another address each time
+      When a stranger logs in once more than the limit allows, with a forged network address each time
       Then the last attempt is refused, with a time to come back
 
     @BS-141
     Scenario: An account is locked for a while after five wrong passwords
-      When a stranger guesses the password from five addresses, and then has the right one
-      Then it is refused because the address or the password is wrong
-      And everybody gets the same answer
-      But it is accepted from other customers
-      And it is accepted after the agreed time
+      When a stranger tries a wrong password from five network addresses, and then the right password
+      Then each of these requests is refused because the address or the password is wrong
+      And every attempt gets the same answer
+      But the same request is accepted from other customers
+      And the same request is accepted after the agreed time

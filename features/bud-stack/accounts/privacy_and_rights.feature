@@ -7,38 +7,38 @@ Feature: Privacy and rights
 
     @BS-161 @critical @needs.own.clusters
     Scenario: A stranger can neither see nor change what belongs to a customer
-      That is projects, workflows, deployed models, access keys and usage.
+      A customer has projects, work in progress, deployed models, access keys and usage.
 
       Given the operator has deployed a model
       When a stranger tries to see, change, join and delete everything of the customer
-      Then it is refused because it belongs to somebody else
+      Then each of these requests is refused because it belongs to somebody else
       And nothing stored has changed
-      But it is accepted from the owner
+      But the same request is accepted from the owner
 
     @BS-163 @critical
-    Scenario Outline: A visitor stays an ordinary customer who <claims>
+    Scenario Outline: A visitor who <claims> stays an ordinary customer
       Only administrators may see the list of users, add a cluster, and remove a model from the catalogue.
 
       When a visitor <claims>, and tries what only administrators may do
       Then it is refused because only administrators may do it
       And the database has the account exactly as confirmed
       And the customer can log in within 1 second
-      But it is accepted from an administrator
+      But the same request is accepted from an administrator
 
       Examples: Ways to ask for it
-        | claims                                   |
-        | signs up as an administrator             |
-        | signs up, calls himself an administrator |
+        | claims                                            |
+        | asks for the administrator role when signing up   |
+        | signs up and then asks for the administrator role |
 
   Rule: Internal functions answer only to the platform's own services
 
     @BS-343 @smoke
     Scenario: No internal function answers a stranger
-      Each is called with no credential, with a wrong one, and with the session of a customer.
+      Each function is called with no credential, with a wrong one, and with the session of a customer.
 
       When a stranger calls every internal function without the credential of the services
-      Then it is refused because only the platform's own services may do it
-      But it is accepted from one of these services
+      Then each of these requests is refused because only the platform's own services may do it
+      But the same request is accepted from one of these services
 
     @BS-343 @needs.own.clusters
     Scenario: A forged message of progress changes nothing
@@ -46,7 +46,7 @@ Feature: Privacy and rights
       When a stranger sends forged messages about the model
       Then it is refused because only the platform's own services may do it
       And nothing stored has changed
-      But it is accepted from one of these services
+      But the same request is accepted from one of these services
 
   Rule: No secret can be read afterwards
 

@@ -1,7 +1,7 @@
 Feature: Customer accounts
 
-  Whoever wants to use a model signs up first. A visitor who is turned away without a reason, or
-  cannot get back in after forgetting the password, is a customer of somebody else tomorrow.
+  A visitor who wants to use a model signs up first. One who is turned away without a reason, or
+  cannot get back in after forgetting the password, goes to a competitor tomorrow.
 
   Rule: Whoever signs up has one account, and can use it at once
 
@@ -22,12 +22,12 @@ Feature: Customer accounts
     @BS-101
     Scenario: Ten sign-ups with one address make one account
       When a visitor sends the same sign-up ten times at the same moment
-      Then exactly one of them succeeds
+      Then exactly one of these requests succeeds
       And the database has the account exactly as confirmed
 
     @BS-102
     Scenario: A sign-up with a mistake is refused, and the mistake is named
-      Without the mistake it has a name with a hyphen, and a password of just eight characters.
+      The sign-up without a mistake has a name with a hyphen, and a password of just eight characters.
 
       When a visitor signs up once for each of these mistakes:
         | mistake                               |
@@ -46,9 +46,9 @@ Feature: Customer accounts
         | no address                            |
         | no password                           |
         | no name                               |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
-      But it is accepted without the mistake
+      But the same request is accepted without the mistake
 
   Rule: A forgotten password is replaced with a mailed code
 
@@ -58,16 +58,16 @@ Feature: Customer accounts
     @BS-144
     Scenario: Nobody learns who has an account by asking for a code
       When a stranger asks for codes for the customer, an unknown address and a deleted account
-      Then everybody gets the same answer
+      Then every attempt gets the same answer
       But only the customer gets a mail
 
     @BS-144
     Scenario: The new password works, and the old password and the old sessions do not
-      The first refusal is that of an old session, the second that of a log-in with the old password.
+      The customer's last request is a log-in with the old password.
 
       When the customer replaces the password with a mailed code
-      Then it is refused everywhere within 1 second because nobody is logged in
-      And it is refused because the address or the password is wrong
+      Then the old session is refused everywhere within 1 second because nobody is logged in
+      And the last request is refused because the address or the password is wrong
       But the customer can log in within 1 second
 
     @BS-144
@@ -78,12 +78,12 @@ Feature: Customer accounts
         | a code that was followed by a newer one |
         | a code that has expired                 |
         | a weak password                         |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
-      But it is accepted without the mistake
+      But the same request is accepted without the mistake
 
     @BS-144
     Scenario: No account gets a sixth mail
       When the customer asks for six codes
-      Then it is refused because there were too many attempts
+      Then the last request is refused because there were too many attempts
       And nothing stored has changed

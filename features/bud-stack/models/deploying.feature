@@ -1,8 +1,8 @@
 Feature: Deploying models
 
-  To deploy a model is to make it run on a cluster, for one customer. It takes several steps, and
-  the operator follows them. What is shown as running must answer, and what has failed must say
-  why and cost nothing: instances that nobody knows of are paid for all the same.
+  To deploy a model is to make it run on a cluster, for one customer. It takes several steps,
+  called "the work", and the operator follows them. A model that is shown as running must answer.
+  A model that has failed must say why, and leave nothing behind: forgotten instances still cost money.
 
   Rule: A model is shown as running when it really answers
 
@@ -11,9 +11,9 @@ Feature: Deploying models
       When the operator deploys a model for eight users
       Then the work is completed within 60 seconds
       And every good question is answered by the right model
-      And it is really there, once and as it was entered
-      And its steps were reported in order, and nothing went back
-      And it was not offered before its last step
+      And the model runs exactly once, with the settings that were entered
+      And the steps of the work were reported in order, and the progress never went back
+      And the model was not offered to customers before the last step
 
     @BS-262 @critical @needs.own.clusters
     Scenario Outline: The operator is told when <cause>, and the model beside it goes on
@@ -21,7 +21,7 @@ Feature: Deploying models
       And the customer keeps asking the model questions
       When the operator deploys <model>
       Then the operator is told within 20 seconds that <cause>
-      And nothing of it is left after 60 seconds
+      And nothing of the failed model is left after 60 seconds
       And every good question is answered by the right model
 
       Examples: Models that cannot work
@@ -35,22 +35,22 @@ Feature: Deploying models
     Scenario: A wrong name or setting is refused before any work starts
       Given the operator has deployed a model
       When the operator sends the form for a model once for each of these mistakes:
-        | mistake                               |
-        | a name that is taken                  |
-        | an empty name                         |
-        | a name with a slash                   |
-        | a name of 101 characters              |
-        | no users                              |
-        | answers that are too long             |
-        | questions of a negative length        |
-        | a first word after more than a minute |
-        | more than 1000 words a second         |
-        | an answer after more than ten minutes |
-        | a cluster that is away                |
-      Then it is refused because it contains a mistake
+        | mistake                                               |
+        | a name that is taken                                  |
+        | an empty name                                         |
+        | a name with a slash                                   |
+        | a name of 101 characters                              |
+        | no users                                              |
+        | an expected answer length over the limit              |
+        | an expected question length below zero                |
+        | a speed target of over a minute until the first word  |
+        | a speed target of over 1000 words a second            |
+        | a speed target of over ten minutes for a whole answer |
+        | a cluster that is not available                       |
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
       And the cluster service was not called for any request
-      But it is accepted without the mistake
+      But the same request is accepted without the mistake
 
   Rule: Work that is cancelled stops, and leaves nothing behind
 
@@ -60,8 +60,8 @@ Feature: Deploying models
       And the work has come as far as <milestone>
       And the operator cancels the work
       Then the operator is told within 20 seconds that the work was cancelled
-      And nothing of it is left after 20 seconds
-      When the application gets a late message of success
+      And nothing of the cancelled work is left after 20 seconds
+      When the application gets a late message that the work has succeeded
       Then nothing stored has changed
 
       Examples: Early and late
@@ -74,10 +74,10 @@ Feature: Deploying models
     Scenario: Only whoever has ordered the work can cancel it, and only once
       When the operator deploys a model that starts slowly
       And a stranger cancels the work
-      Then it is refused because it belongs to somebody else
+      Then the last request is refused because it belongs to somebody else
       When the operator cancels the work
       And the operator cancels the work
-      Then it is refused because it cannot be cancelled any more
+      Then the last request is refused because it cannot be cancelled any more
       And the operator is told within 20 seconds that the work was cancelled
 
     @BS-264 @needs.own.clusters
@@ -91,12 +91,12 @@ Feature: Deploying models
 
     @BS-266 @critical @needs.own.clusters
     Scenario: A removed model stops answering, and its past usage is still shown
-      The customer asks it questions before and after its removal.
+      The customer asks the model questions before and after its removal.
 
       Given the operator has deployed a model
       When the operator removes the model
-      Then it is refused everywhere within 5 seconds because there is no such model
-      And nothing of it is left after 30 seconds
+      Then a question to the model is refused everywhere within 5 seconds because there is no such model
+      And nothing of the model is left after 30 seconds
       And the usage shows every question exactly once within 15 seconds
       When the operator removes the model again
       Then it is refused because it was removed before
@@ -106,9 +106,9 @@ Feature: Deploying models
     Scenario: Nothing can be removed that a running model needs
       Given the operator has deployed a model that nobody else uses
       When the operator tries to remove the model's cluster, project and entry in the catalogue
-      Then it is refused because it is still in use
+      Then each of these requests is refused because it is still in use
       And nothing stored has changed
-      But it is accepted once the model is removed
+      But the same request is accepted once the model is removed
 
   Rule: Progress only moves forward, and finished work never changes
 
@@ -116,10 +116,10 @@ Feature: Deploying models
     Scenario: Messages that come again or late change nothing
       When the operator deploys a model that starts slowly
       And the work has come as far as the start of the model
-      And the application gets every earlier message again, the newest first
+      And the application gets all earlier progress messages again, the newest first
       Then the work is completed within 60 seconds
-      And its steps were reported in order, and nothing went back
-      When the application gets every earlier message again, and a late one of failure
+      And the steps of the work were reported in order, and the progress never went back
+      When the application gets all earlier progress messages again, and then a message that the work has failed
       Then nothing stored has changed
 
     @BS-267 @smoke
@@ -129,14 +129,14 @@ Feature: Deploying models
         | a step that the form does not have |
       Then it is refused because it contains a mistake
       And nothing stored has changed
-      But it is accepted without the mistake
+      But the same request is accepted without the mistake
 
     @BS-267
     Scenario: Nobody can go on with the form of somebody else
       When a stranger sends the next step of the customer's form
       Then it is refused because it belongs to somebody else
       And nothing stored has changed
-      But it is accepted from the owner
+      But the same request is accepted from the owner
 
     @BS-344 @needs.own.clusters
     Scenario: Everybody knows the same models after a removal, a success and a failure

@@ -1,6 +1,6 @@
 Feature: Cloud models and clusters
 
-  Operators add models that run in somebody's cloud, and clusters on which the platform can run
+  Operators add models that run in a provider's cloud, and clusters on which the platform can run
   models itself. Everything later builds on them: what is listed must be there, with its real size.
 
   Rule: A cloud model is in the catalogue when the platform says so
@@ -9,13 +9,13 @@ Feature: Cloud models and clusters
     Scenario: A cloud model is added exactly once
       When the operator adds a cloud model
       Then the work is completed within 10 seconds
-      And it is really there, once and as it was entered
+      And the cloud model is listed exactly once, with the settings that were entered
 
     @BS-201
     Scenario: A cloud model of unknown origin is not added
       When the operator adds a cloud model of unknown origin
       Then the operator is told within 10 seconds that the origin of the model is unknown
-      And nothing of it is left after 10 seconds
+      And nothing of the model is left after 10 seconds
 
   Rule: A cluster is added completely, or not at all
 
@@ -23,15 +23,15 @@ Feature: Cloud models and clusters
     Scenario: A new cluster is available within a minute, with its real size
       When the operator adds a cluster
       Then the work is completed within 60 seconds
-      And it is really there, once and as it was entered
-      And its steps were reported in order, and nothing went back
-      And it was not offered before its last step
+      And the cluster is listed exactly once, with its real size
+      And the steps of the work were reported in order, and the progress never went back
+      And the cluster was not listed before the last step
 
     @BS-262 @needs.own.clusters
     Scenario Outline: The operator is told when <cause>
       When the operator adds <cluster>
       Then the operator is told within 20 seconds that <cause>
-      And nothing of it is left after 60 seconds
+      And nothing of the new cluster is left after 60 seconds
 
       Examples: Clusters that cannot be added
         | cluster                              | cause                               |
@@ -49,20 +49,20 @@ Feature: Cloud models and clusters
         | an access file that names no cluster |
         | an access file that names no user    |
         | a file of another kind               |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
       And the cluster service was not called for any request
-      But it is accepted without the mistake
+      But the same request is accepted without the mistake
 
   Rule: The platform suggests only clusters that have room
 
     @BS-241 @needs.own.clusters
     Scenario Outline: The right clusters are suggested for <wish>
-      Given there are a small, cheap cluster and a large, dear one
+      Given there are a small, cheap cluster and a large, expensive cluster
       When the operator asks which clusters are fit for <wish>
       Then exactly the clusters with enough room are suggested within 10 seconds, the cheapest first
 
-      Examples: Both fit, the large one fits, and twice none
+      Examples: Both clusters fit the first wish, the large one the second, and none the last two
         | wish                                           |
         | as many users as the small cluster can serve   |
         | one user more than the small cluster can serve |
@@ -75,4 +75,4 @@ Feature: Cloud models and clusters
       When the operator chooses the cluster for one user more than it has room for
       Then it is refused because the cluster has too little room
       And nothing stored has changed
-      But it is accepted for one user fewer
+      But the same request is accepted for one user fewer

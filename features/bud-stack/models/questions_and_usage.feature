@@ -12,7 +12,7 @@ Feature: Questions and usage
       And the customer asks a question
       Then every good question is answered by the right model
       And the usage shows every question exactly once within 15 seconds
-      And all of this took at most 120 seconds
+      And the whole scenario took at most 120 seconds
 
     @BS-302 @critical @needs.own.clusters
     Scenario: Two models on two new clusters answer and count their own questions
@@ -22,54 +22,54 @@ Feature: Questions and usage
       And another customer has another model on another cluster
       When the customer asks a question
       Then every good question is answered by the right model
-      And it is really there, once and as it was entered
+      And the model runs exactly once, with the settings that were entered
       And the usage shows every question exactly once within 15 seconds
-      And all of this took at most 120 seconds
+      And the whole scenario took at most 120 seconds
 
   Rule: Only a valid access key opens the models of a project
 
     @BS-301 @BS-303 @smoke
     Scenario: Nobody gets an answer before a model is deployed
-      When somebody tries every address of the gateway once for each of these mistakes:
+      When a caller tries every address of the gateway once for each of these mistakes:
         | mistake                            |
         | no key                             |
         | a key of a project without a model |
-      Then it is refused because no key opens that model
+      Then each of these requests is refused because no key opens that model
 
     @BS-301 @BS-303 @BS-321 @critical @needs.own.clusters
     Scenario: A question without the right key neither reaches the model nor is recorded
       Given the operator has deployed a model
-      When somebody tries every address of the gateway once for each of these mistakes:
+      When a caller tries every address of the gateway once for each of these mistakes:
         | mistake                     |
         | no key                      |
         | an invented key             |
         | the session of the customer |
         | the key of another project  |
-      Then it is refused because no key opens that model
-      But it is accepted without the mistake
+      Then each of these requests is refused because no key opens that model
+      But the same request is accepted without the mistake
       And the usage shows every question exactly once within 15 seconds
 
     @BS-303 @needs.own.clusters
     Scenario: A revoked key stops working within five seconds
       Given the operator has deployed a model
       When the customer revokes an access key
-      Then it is refused everywhere within 5 seconds because the key is not valid
-      But it is accepted with another key
+      Then the old key is refused everywhere within 5 seconds because the key is not valid
+      But the same request is accepted with another key
       And the usage shows every question exactly once within 15 seconds
 
     @BS-303 @needs.own.clusters @needs.own.fault_account
     Scenario: An expired key stops working within five seconds
       Given the operator has deployed a model
       When the customer lets an access key expire
-      Then it is refused everywhere within 5 seconds because the key is not valid
-      But it is accepted with another key
+      Then the old key is refused everywhere within 5 seconds because the key is not valid
+      But the same request is accepted with another key
       And the usage shows every question exactly once within 15 seconds
 
   Rule: Every question is answered or refused, and recorded as it was
 
     @BS-307 @needs.own.clusters
     Scenario: A question that cannot be answered gets a clear error in time
-      A good question is asked right after each of them.
+      A good question is asked right after each question with a mistake.
 
       Given the operator has deployed a model
       When the customer asks one question for each of these mistakes:
@@ -80,7 +80,7 @@ Feature: Questions and usage
         | too much text                           |
         | a question that makes the model fail    |
         | a question that the model never answers |
-      Then it is refused because the question cannot be answered
+      Then each of these requests is refused because the question cannot be answered
       And the message is clear and has no technical details
       And every answer comes within 7 seconds
       But every good question is answered by the right model

@@ -13,7 +13,7 @@ Feature: Crashes and releases of the platform for models
       And an instance of the cluster service is killed without warning
       Then the work goes on within 30 seconds, and no finished step is repeated
       And the work is completed within 90 seconds
-      And it is really there, once and as it was entered
+      And the new cluster or model exists exactly once, with the settings that were entered
 
       Examples: Early and late
         | orders                             | milestone              |
@@ -29,7 +29,7 @@ Feature: Crashes and releases of the platform for models
       And an instance of the cluster service is killed without warning
       Then the work goes on within 30 seconds, and no finished step is repeated
       And the operator is told within 20 seconds that the model only answers with errors
-      And nothing of it is left after 90 seconds
+      And nothing of the model is left after 90 seconds
 
     @BS-401 @disruptive @needs.own.clusters
     Scenario: A model is removed although the cluster service is lost meanwhile
@@ -39,7 +39,7 @@ Feature: Crashes and releases of the platform for models
       And an instance of the cluster service is killed without warning
       Then the work goes on within 30 seconds, and no finished step is repeated
       And the work is completed within 90 seconds
-      And nothing of it is left after 90 seconds
+      And nothing of the model is left after 90 seconds
 
   Rule: Customers hardly notice when an instance ends
 
@@ -93,7 +93,7 @@ Feature: Crashes and releases of the platform for models
       And no customer was turned away
 
   Rule: The platform shows what has become of a model and of its cluster
-    Only the first model and its cluster are hit. Those of the other customer must go on.
+    Only the first model and its cluster fail. The other customer's model must go on answering.
 
     Background:
       Given the operator has deployed a model
@@ -111,7 +111,7 @@ Feature: Crashes and releases of the platform for models
     Scenario: A cluster that locks the platform out takes no model until it lets it in again
       When the cluster locks the platform out
       Then the cluster is shown as not available within 15 seconds
-      And no model can be deployed to it
+      And no model can be deployed to the cluster
       But every good question is answered by the right model
       When the cluster lets the platform in again
       Then the cluster is shown as available within 15 seconds

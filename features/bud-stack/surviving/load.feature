@@ -1,7 +1,8 @@
 Feature: Many models and many questions
 
   Before a release the platform must show that it stands a busy day: several operators order at the
-  same moment, and the customers' programs ask without a pause. Who pays for more users must get more.
+  same moment, and the customers' programs ask without a pause.
+  A customer who pays for more users must get more answers.
 
   Rule: Orders at the same moment do not get in each other's way
 
@@ -9,22 +10,22 @@ Feature: Many models and many questions
     Scenario: Five models are deployed at the same moment
       When the operator deploys five models at the same moment
       Then the work is completed within 180 seconds
-      And it is really there, once and as it was entered
+      And each model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
     @BS-501 @needs.own.clusters
     Scenario: Of two models with one name exactly one is deployed
       When the operator deploys two models under one name at the same moment
-      Then exactly one of them succeeds
+      Then exactly one of these requests succeeds
       And the work is completed within 60 seconds
-      And it is really there, once and as it was entered
+      And the model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
     @BS-501 @smoke
     Scenario: Of two cloud models with one name exactly one is added
       When the operator adds two cloud models under one name at the same moment
-      Then exactly one of them succeeds
-      And it is really there, once and as it was entered
+      Then exactly one of these requests succeeds
+      And the cloud model is listed exactly once, with the settings that were entered
 
   Rule: Answers stay quick, and more users get more of them
 
@@ -39,6 +40,6 @@ Feature: Many models and many questions
 
     @BS-505 @disruptive @needs.own.clusters
     Scenario: A model for twice as many users answers clearly more questions
-      When the operator deploys a slow model for one user, and the same for two
+      When the operator deploys a slow model twice, for one user and for two users
       Then the work is completed within 60 seconds
-      And the one for more users has more instances, and answers at least 50 % more questions
+      And the model for more users has more instances, and answers at least 50 % more questions

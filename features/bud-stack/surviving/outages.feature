@@ -12,7 +12,7 @@ Feature: Outages of database and cache
       Given customers are creating projects
       When the database crashes
       Then customers are served again within 30 seconds
-      And whoever was not served was told within 5 seconds that the database is away
+      And every customer who was not served was told within 5 seconds that the database is away
       And everything that was confirmed to them is there exactly once
       When every service is restarted
       Then everything that was confirmed to them is there exactly once
@@ -24,7 +24,7 @@ Feature: Outages of database and cache
       And the database crashes
       Then the work is completed within 90 seconds
       And the work was started exactly once
-      And it is really there, once and as it was entered
+      And the model runs exactly once, with the settings that were entered
 
   Rule: Customers get their answers without the cache
 
@@ -36,7 +36,7 @@ Feature: Outages of database and cache
     Scenario: Nobody is turned away while the cache is away
       When every instance of the cache is stopped for 20 seconds
       Then no customer was turned away
-      But ended sessions, revoked keys and unknown keys have opened nothing
+      But ended sessions, revoked keys and unknown keys were never accepted
       And the usage shows every question exactly once within 30 seconds
 
     @BS-406 @disruptive @needs.own.clusters @needs.own.empty_cache
@@ -44,4 +44,4 @@ Feature: Outages of database and cache
       When the whole cache is emptied
       Then customers are served again within 15 seconds
       And application, database, gateway and cluster agree within 15 seconds which models run
-      But ended sessions, revoked keys and unknown keys have opened nothing
+      But ended sessions, revoked keys and unknown keys were never accepted

@@ -8,16 +8,16 @@ Feature: Readiness of the platform for models
     @BS-602 @smoke @critical
     Scenario: Every part of the platform does a piece of its real work
       When the health of the platform is looked up
-      Then it shows within 60 seconds that every part works
+      Then the health check shows within 60 seconds that every part works
 
     @BS-602 @disruptive @needs.fault_proxy
     Scenario: Two parts that do no work are both named
-      Their status pages stay green meanwhile.
+      The status pages of both parts stay green meanwhile.
 
       When the simulator fails for 30 seconds
       And the usage service fails for 30 seconds
       And the health of the platform is looked up
-      Then it names the simulator and the usage service, and nothing else
+      Then the health check names the simulator and the usage service, and nothing else
 
   Rule: Where services have sidecars, each of them is complete
 

@@ -11,7 +11,7 @@ Feature: Services working together
       When the operator presses the button twice
       Then the work was started exactly once
       And the work is completed within 60 seconds
-      And it is really there, once and as it was entered
+      And the new cluster or model exists exactly once, with the settings that were entered
 
       Examples: Orders
         | order     |
@@ -25,7 +25,7 @@ Feature: Services working together
       And the operator presses the button
       Then the work was started exactly once
       And the work is completed within 60 seconds
-      And it is really there, once and as it was entered
+      And the new cluster or model exists exactly once, with the settings that were entered
 
       Examples: Orders
         | order     |
@@ -41,7 +41,7 @@ Feature: Services working together
       And the operator <goes on>
       Then it is refused because the <service> is away
       And every answer comes within 10 seconds
-      And the form is where it was, or has failed with the reason
+      And the form is still at the same step, or shows why it has failed
       And the operator can go on within 30 seconds after the failure has ended
 
       Examples: Services
@@ -52,13 +52,13 @@ Feature: Services working together
 
     @BS-342 @disruptive @needs.own.clusters @needs.own.fault_account
     Scenario Outline: Questions are answered, and recorded later, when <failure>
-      Only the look at the usage is refused; no question is.
+      Only the request for the usage is refused. Every question is answered.
 
       Given the operator has deployed a model
       And customers are asking questions
       When <failure> for 15 seconds
       And the customer looks at the usage
-      Then it is refused because the usage service is away
+      Then the last request is refused because the usage service is away
       And no customer was turned away
       And the usage shows every question exactly once within 30 seconds
 
@@ -75,7 +75,7 @@ Feature: Services working together
       When the operator deploys a model that starts slowly
       And <failure> for 15 seconds
       Then every step is reported within 30 seconds after the failure has ended
-      And it is really there, once and as it was entered
+      And the model runs exactly once, with the settings that were entered
 
       Examples: The application is away, or cannot write
         | failure                                      |
@@ -86,7 +86,7 @@ Feature: Services working together
     Scenario: Unreadable messages are set aside, and change nothing
       Given the operator has added a cloud model
       When the application gets two unreadable messages
-      Then both are set aside within 30 seconds
+      Then both messages are set aside within 30 seconds
       And nothing stored has changed
 
     @BS-345 @needs.own.clusters

@@ -20,14 +20,14 @@ Feature: Readiness
     @HD-301 @smoke
     Scenario: The health check of the store names every service
       When the health check of the store is looked up
-      Then it says that every service works
+      Then the health check says that every service works
       And every answer comes within 2 seconds
 
     @HD-301 @disruptive
     Scenario Outline: The health check names the <service> while it is stopped
       When every instance of the <service> is stopped for 20 seconds
       And the health check of the store is looked up
-      Then it says that only the <service> does not work
+      Then the health check says that only the <service> does not work
 
       Examples: Services
         | service       |
@@ -36,7 +36,7 @@ Feature: Readiness
 
     @HD-301
     Scenario: Staff can simulate a failure, and nobody else can
-      When somebody with the right token simulates a failure of the stock service
-      Then it says that only the stock service does not work
-      When somebody without the right token simulates a failure of the stock service
+      When a caller with the right token simulates a failure of the stock service
+      Then the health check says that only the stock service does not work
+      When a caller without the right token simulates a failure of the stock service
       Then it is refused because only staff may do this

@@ -53,7 +53,7 @@ Feature: Orders
         | the same goods on two lines |
         | unknown goods               |
         | no order at all             |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
 
   Rule: An order that fails gives all its pieces back

@@ -1,8 +1,8 @@
 Feature: Product pages
 
-  A customer buys what the page shows. A wrong price costs money, and goods that
-  are not there cost the customer. The gateway puts each page together: it asks
-  the stock service and the price service.
+  A customer buys what the page shows. A wrong price costs money, and a wrong stock
+  loses the customer. The gateway puts each page together: it asks the stock service
+  and the price service.
 
   Rule: A page shows the present stock and price of the product that was opened
 
@@ -46,7 +46,7 @@ Feature: Product pages
     Scenario Outline: While the <service> fails, a page still shows the <other>
       When the <service> fails for 20 seconds
       And a customer opens the page of the product
-      Then the right <other> is shown, and the rest is said to be missing
+      Then the right <other> is shown, and the other figure is marked as missing
       And every answer comes within 2 seconds
 
       Examples: What fails
@@ -94,4 +94,4 @@ Feature: Product pages
     Scenario: While the price service fails, the stock of each product is still shown
       When the price service fails for 20 seconds
       And a customer checks 8 products at once
-      Then the right stock is shown, and the rest is said to be missing
+      Then the right stock is shown, and the other figure is marked as missing

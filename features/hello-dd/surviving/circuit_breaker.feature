@@ -13,9 +13,9 @@ Feature: Broken services are left alone
     Scenario: After five failures in a row the price service gets no more calls
       When the price service fails for 20 seconds
       And 5 customers open the page of the product at each instance of the gateway
-      Then the right stock is shown, and the rest is said to be missing
+      Then the right stock is shown, and the other figure is marked as missing
       When 20 customers open the page of the product one after the other
-      Then the right stock is shown, and the rest is said to be missing
+      Then the right stock is shown, and the other figure is marked as missing
       And every answer comes within 200 milliseconds
       And the price service was not called for any request
 
@@ -39,4 +39,4 @@ Feature: Broken services are left alone
     Scenario: The price service is still used while the stock service fails
       When the stock service fails for 20 seconds
       And 20 customers open the page of the product one after the other
-      Then the right price is shown, and the rest is said to be missing
+      Then the right price is shown, and the other figure is marked as missing

@@ -29,14 +29,14 @@ Feature: Failing and slow services
 
     @HD-241 @critical @disruptive @needs.fault_proxy
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
-      Looking up an old order needs neither service, so these customers are served within 300 milliseconds.
-      A new order cannot be confirmed meanwhile, so all pieces are left.
+      The last check is about the customers who look up old orders: that needs neither service, so it stays fast.
+      A new order cannot be confirmed while a service hangs, so all pieces are left.
 
       Given customers are looking up their orders
       When the <service> hangs for 15 seconds
       And 30 customers open the page of the product at the same moment
       Then every answer comes within 2 seconds
-      And the right <other> is shown, and the rest is said to be missing
+      And the right <other> is shown, and the other figure is marked as missing
       When a customer buys 2 pieces
       Then every answer comes within 5 seconds
       And 10 pieces are left again within 10 seconds after the failure has ended
@@ -64,10 +64,10 @@ Feature: Failing and slow services
       And the price service was called twice for each request
 
       Examples: Ways to fail once
-        | failed                  |
-        | fails on the way        |
-        | is refused              |
-        | is cut off              |
+        | failed           |
+        | fails on the way |
+        | is refused       |
+        | is cut off       |
 
     @HD-261 @disruptive @needs.fault_proxy
     Scenario: Nobody notices a service that fails and works by turns
@@ -81,5 +81,5 @@ Feature: Failing and slow services
     Scenario: A service that fails all the time is called only twice for one page
       When the price service cannot be reached for 20 seconds
       And a customer opens the page of the product
-      Then the right stock is shown, and the rest is said to be missing
+      Then the right stock is shown, and the other figure is marked as missing
       And the price service was called twice for each request

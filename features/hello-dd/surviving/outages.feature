@@ -14,7 +14,7 @@ Feature: The store goes on without one of its services
     Scenario Outline: Customers still see pages without the <service>, and can order again when it is back
       When every instance of the <service> is stopped for 15 seconds
       And a customer opens the page of the product
-      Then the right <other> is shown, and the rest is said to be missing
+      Then the right <other> is shown, and the other figure is marked as missing
       And every answer comes within 2 seconds
       And customers can buy again within 30 seconds after the failure has ended
       And every confirmed sale is stored exactly once

@@ -1,20 +1,20 @@
 Feature: Monitoring and logs of the cloud
 
-  The operator sees the platform through its figures, and support through its logs.
-  Figures that are wrong hide an outage, a request that cannot be followed cannot be explained,
+  The operator sees the platform through its metrics, and support through its logs.
+  Metrics that are wrong hide an outage, a request that cannot be followed cannot be explained,
   and a key in a log belongs to everybody who may read logs.
 
   Rule: The figures show what has really happened
 
     @PC-801 @serial
     Scenario: Requests, workloads and repairs are counted exactly
-      Given the figures of all parts have been read
+      Given the metrics of all parts have been read
       And a web server is running
-      When a customer orders something else under the same id
+      When a customer sends a different order with the same id
       And the web server is killed on its server
       Then every workload runs exactly once within 13 seconds
-      And the figures have no series for single workloads
-      And the figures show exactly these requests, workloads and repairs
+      And the number of metrics does not grow with the number of workloads
+      And the metrics show exactly these requests, workloads and repairs
 
   Rule: Support can follow every order through the logs
 
@@ -22,12 +22,12 @@ Feature: Monitoring and logs of the cloud
     Scenario: Accepted, refused and repaired orders are found under their numbers
       When a customer has one order accepted, one refused and one repaired
       Then every request can be followed through the logs
-      And the logs tell its course in the order of time within 5 seconds, and no error
+      And the logs show the repaired order step by step within 5 seconds, and no error
       And every line in the logs says when, where and what
 
     @PC-802 @smoke
     Scenario: The gateway replaces a request number that nobody can use
-      When a customer asks for the workloads under a request number that nobody can use
+      When a customer asks for the workloads with an invalid request number
       Then every answer has a new number
       And the old number is in no log
 
@@ -35,6 +35,6 @@ Feature: Monitoring and logs of the cloud
 
     @PC-213 @critical
     Scenario: The keys of the platform and of its customers stay secret while they are used
-      When a customer orders with a secret and signs in, while others are refused in every way
+      When a customer orders a workload with a secret and signs in, while strangers send forged requests
       Then no password and no other secret can be read in the logs
       And no answer holds a secret of the platform or of GitHub

@@ -9,8 +9,8 @@ Feature: Readiness of the cloud
     @PC-101 @smoke @critical
     Scenario: Every part of the cloud answers a real question
       When the answers of all parts are looked up
-      Then every answer comes within 5 seconds
-      And they are exactly as agreed
+      Then they are exactly as agreed
+      And every answer comes within 5 seconds
 
     @PC-101
     Scenario: Every part of the cloud has run since it was installed
@@ -32,7 +32,7 @@ Feature: Readiness of the cloud
     Scenario: An agent without its engine is not ready
       Given a web server is running
       When the engine of this server freezes for 40 seconds
-      Then only its agent is not ready, and it names what is missing
+      Then only the agent of this server is not ready, and it names what is missing
       And every part is ready again within 15 seconds after the failure has ended
 
   Rule: The platform knows its servers as they are
@@ -49,13 +49,13 @@ Feature: Readiness of the cloud
         | no address    |
         | no size       |
         | no processors |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
     @PC-105 @needs.own.signed_messages
     Scenario: A heartbeat does not make a server known
-      When somebody sends the heartbeat of a server that has never registered
+      When a caller sends the heartbeat of a server that has never registered
       Then it is refused because there is no such server
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted

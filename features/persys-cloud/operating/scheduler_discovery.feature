@@ -1,8 +1,8 @@
 Feature: Finding the schedulers
 
-  Schedulers come and go, and nobody tells the gateway: it asks service discovery.
-  If that names one that is gone, or fails itself, customers must not notice;
-  and however many schedulers there are, only one may repair, or they undo each other's work.
+  Schedulers come and go, so the gateway asks service discovery, a DNS server, which ones exist.
+  Customers must not notice when service discovery fails, or names a scheduler that is gone.
+  Only one scheduler may repair at a time, or the schedulers undo each other's work.
 
   Rule: Service discovery names the schedulers that work
 
@@ -48,7 +48,7 @@ Feature: Finding the schedulers
     @PC-305 @needs.own.several_schedulers
     Scenario: All schedulers and the database agree who leads
       Given a web server is running
-      Then exactly one scheduler leads at each of 100 looks
+      Then exactly one scheduler leads in each of 100 checks
 
     @PC-305 @PC-302 @critical @disruptive @needs.own.several_schedulers
     Scenario: A leader that wakes up again does not repair what its successor has repaired
@@ -60,7 +60,7 @@ Feature: Finding the schedulers
       Then another scheduler leads within 6 seconds
       And service discovery names exactly the schedulers that work within 8 seconds
       And every workload runs exactly once within 13 seconds
-      And it is not repaired a second time after the failure has ended
+      And the web server is not repaired a second time after the failure has ended
 
   Rule: Without service discovery the gateway uses the configured address
 
@@ -90,6 +90,6 @@ Feature: Finding the schedulers
       Given customers are ordering workloads
       When the gateway loses its configured address
       And every instance of the DNS server is stopped for 8 seconds
-      Then orders were refused with the reason meanwhile
+      Then orders during the failure were refused with the reason
       And every order had an answer within 5 seconds
       And no instance of the gateway has restarted

@@ -1,6 +1,6 @@
 Feature: Trusted connections
 
-  Whoever can give the platform an order can run any program on its servers. So every part
+  A caller who can give the platform an order can run any program on its servers. So every part
   demands proof of who is calling, and of whom it calls: a certificate at gateway and
   scheduler, a signature between scheduler and agent.
 
@@ -8,12 +8,12 @@ Feature: Trusted connections
 
     @PC-201 @PC-111 @PC-213 @critical
     Scenario Outline: The gateway does not answer somebody with <credentials>
-      When somebody orders at the gateway with <credentials>
+      When a stranger orders at the gateway with <credentials>
       Then it is refused because the certificate is not valid
       And each refusal is counted and logged with its reason within 2 seconds
       And every answer comes within 2 seconds
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
       Examples: What is shown
         | credentials                        |
@@ -48,12 +48,12 @@ Feature: Trusted connections
 
     @PC-203 @PC-213 @needs.own.caller_check
     Scenario Outline: A scheduler takes no order of somebody with <credentials>
-      When somebody orders directly at a scheduler with <credentials>
+      When a stranger orders directly at a scheduler with <credentials>
       Then it is refused because <reason>
       And each refusal is counted and logged with its reason within 2 seconds
       And every answer comes within 2 seconds
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
       Examples: Callers
         | credentials                        | reason                       |
@@ -64,33 +64,33 @@ Feature: Trusted connections
 
     @PC-203 @needs.own.caller_check
     Scenario: The port for agents takes no orders
-      When somebody orders at the open port of a scheduler with no encryption
-      Then it is refused because no workloads are taken there
+      When a stranger orders at the open port of a scheduler with no encryption
+      Then it is refused because this port takes no orders
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
     @PC-203 @needs.own.caller_check
     Scenario: A customer cannot order as somebody else
-      When a customer orders under the name of somebody else
+      When a customer orders under a false name
       Then the scheduler logs the order under the customer's real name
 
   Rule: Schedulers and agents believe only what is signed
 
     @PC-205 @PC-213 @critical @needs.own.signed_messages
     Scenario Outline: Nobody can forge a <message> to <addressee>
-      When somebody sends one <message> to <addressee> for each of these mistakes:
-        | mistake                             |
-        | no signature                        |
-        | a wrong key                         |
-        | the signature of another content    |
-        | the signature of another page       |
-        | the signature of another method     |
-        | the signature for another addressee |
-      Then it is refused because the signature is not valid
+      When a caller sends one <message> to <addressee> for each of these mistakes:
+        | mistake                                       |
+        | no signature                                  |
+        | a wrong key                                   |
+        | a signature made for other content            |
+        | a signature made for another address          |
+        | a signature made for reading, not for sending |
+        | a signature made for another receiver         |
+      Then each of these requests is refused because the signature is not valid
       And each refusal is counted and logged with its reason within 2 seconds
       And every answer comes within 1 second
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
       Examples: Messages
         | message      | addressee   |
@@ -100,12 +100,12 @@ Feature: Trusted connections
 
     @PC-205 @needs.own.signed_messages
     Scenario Outline: A server cannot send the <message> of another one
-      When somebody sends one <message> to a scheduler for each of these mistakes:
+      When a caller sends one <message> to a scheduler for each of these mistakes:
         | mistake                    |
         | the name of another server |
       Then it is refused because a server speaks only for itself
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
       Examples: Messages
         | message      |
@@ -114,17 +114,17 @@ Feature: Trusted connections
 
     @PC-205 @needs.own.signed_messages
     Scenario: The scheduler signs every command that it sends
-      When a customer orders a workload for a server that belongs to the test
+      When a customer orders a workload for a test server that records its commands
       Then every command that this server gets has a valid signature
 
   Rule: A signed command works once, and only for a moment
 
     @PC-206 @needs.own.signed_messages
     Scenario Outline: An agent does not obey <command>
-      When somebody sends <command>
-      Then it is refused because the command is not fresh
+      When a caller sends <command>
+      Then it is refused because the command was used before, or was not signed just now
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
       Examples: Commands
         | command                                              |
@@ -136,7 +136,7 @@ Feature: Trusted connections
     Scenario: An agent that has restarted does not obey what it may have forgotten
       Given a web server is running
       When the agent of this server crashes
-      And somebody sends a command that was signed before the restart
-      Then it is refused because the command is not fresh
+      And a caller sends a command that was signed before the restart
+      Then it is refused because the command was used before, or was not signed just now
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted

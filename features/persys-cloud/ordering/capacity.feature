@@ -10,7 +10,7 @@ Feature: Room on the servers
     Scenario Outline: A workload for <need> is placed there
       When a customer orders a workload for <need>
       Then every answer comes within 2 seconds
-      And it is placed on the only server that fits
+      And the workload is placed on the only server that fits
       And every workload runs exactly once within 10 seconds
 
       Examples: Needs
@@ -30,11 +30,12 @@ Feature: Room on the servers
 
     @PC-652 @critical @serial @needs.own.reserved_capacity
     Scenario: Of many large orders at once only those are accepted that fit
-      Each order that does not fit is refused by itself. They are sent past the gateway, with an operator's certificate.
+      The large orders go straight to the schedulers, with an operator's certificate.
+      The refusals below are those of the orders that do not fit.
 
       When a customer sends 20 large orders at once to all schedulers, and each server has room for four
       Then no server was overbooked at any moment
-      And each server has got exactly as many as it has room for
+      And each server has got exactly as many workloads as it has room for
       And it is refused because no server offers what it needs
       And the refusal says for each server what is missing
       When a customer orders a web server
@@ -44,16 +45,16 @@ Feature: Room on the servers
 
     @PC-654 @PC-702 @serial @needs.own.several_servers
     Scenario: Equal workloads are spread over all servers, and counted
-      Given the figures of all parts have been read
+      Given the metrics of all parts have been read
       When customers order 30 web servers one after the other
       Then every workload runs exactly once within 60 seconds
-      And no server has more than 4 workloads more than another
-      And the figures show exactly these requests, workloads and repairs
+      And the fullest server has at most 4 workloads more than the emptiest
+      And the metrics show exactly these requests, workloads and repairs
 
     @PC-654 @PC-105 @disruptive @needs.own.several_servers
     Scenario: A server that joins while customers order gets new workloads
       Given customers are ordering workloads
       When a new server joins
-      Then it is registered with its size and labels within 10 seconds after its start
-      And a workload runs on it within 15 seconds after its start
+      Then the new server is registered with its size and labels within 10 seconds after its start
+      And the new server runs a workload within 15 seconds after its start
       And no order is lost, doubled, or carried out although it was refused

@@ -1,8 +1,8 @@
 Feature: Signing in with GitHub
 
   People sign in with GitHub to choose among their repositories. The platform then holds a key
-  to their private code: whoever could finish the sign-in of somebody else, or forge
-  the platform's token, could read what that person has.
+  to their private code: a stranger who could finish another person's sign-in, or forge
+  the platform's token, could read that person's code.
 
   Rule: People who sign in see their own repositories
 
@@ -18,26 +18,28 @@ Feature: Signing in with GitHub
 
     @PC-222 @PC-213 @critical @slow @needs.own.github_standin
     Scenario: Nobody finishes a sign-in that was not begun, or is over
-      When somebody comes back from GitHub once for each of these mistakes:
-        | mistake                  |
-        | a state that has expired |
-        | an unknown state         |
-        | no state                 |
-        | a state that was used    |
-        | a wrong code             |
-      Then it is refused because the sign-in cannot be finished
+      The gateway gives each sign-in a ticket that works once. GitHub sends the person back with this ticket and a code.
+
+      When a person tries to finish the sign-in once for each of these mistakes:
+        | mistake                       |
+        | an expired ticket             |
+        | an unknown ticket             |
+        | no ticket                     |
+        | a ticket that was used before |
+        | a wrong code                  |
+      Then each of these requests is refused because the sign-in cannot be finished
       And each refusal is counted and logged with its reason within 2 seconds
       And every answer comes within 2 seconds
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
     @PC-221 @PC-222 @needs.own.github_standin
     Scenario Outline: The list of repositories stays closed to somebody with <credentials>
-      When somebody asks for the repositories with <credentials>
+      When a stranger asks for the repositories with <credentials>
       Then it is refused because nobody is signed in
       And every answer comes within 2 seconds
       And nothing stored has changed
-      And the correct request beside it is accepted
+      And a correct request of the same kind is accepted
 
       Examples: False sign-ins
         | credentials                   |

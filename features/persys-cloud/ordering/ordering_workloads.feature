@@ -16,20 +16,20 @@ Feature: Ordering workloads
     Scenario: A workload gets every setting of its order, and no other
       When a customer orders a web server with settings of every kind
       Then every workload runs exactly once within 10 seconds
-      And it has exactly the settings that were ordered
+      And the workload has exactly the settings that were ordered
 
     @PC-112
     Scenario: A job that takes more memory than was ordered is ended alone
       Given workloads are running on every server
       When a customer orders a job that takes more memory than was ordered
-      Then it is shown as failed within 30 seconds
+      Then the workload is shown as failed within 30 seconds
       And for 2 seconds the other workloads are left alone
 
     @PC-119 @PC-114
     Scenario Outline: A customer can run <something>
       When a customer orders <something>
       Then every workload runs exactly once within 60 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      And the status showed every change on the server within 4 seconds, and never too early
 
       Examples: Kinds of workloads
         | something                       |
@@ -40,21 +40,21 @@ Feature: Ordering workloads
     @PC-119
     Scenario: Services are not shown as running while one of them cannot start
       When a customer orders two services of which one cannot start
-      Then it is shown as failed within 60 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      Then the workload is shown as failed within 60 seconds
+      And the status showed every change on the server within 4 seconds, and never too early
 
   Rule: A workload is started once, however often it is ordered
 
     @PC-117 @critical
     Scenario: The same order at all schedulers at once starts one workload
       When a customer sends one order ten times at once to all schedulers, and again later
-      Then it was started exactly once
+      Then the workload was started exactly once
       And every workload runs exactly once within 10 seconds
 
     @PC-117
     Scenario: Another order under the same id does not replace the first
       Given a web server is running
-      When a customer orders something else under the same id
+      When a customer sends a different order with the same id
       Then it is refused because another order has this id
       And nothing stored has changed
       And for 2 seconds the other workloads are left alone
@@ -64,26 +64,26 @@ Feature: Ordering workloads
     @PC-118 @PC-114 @needs.own.stop_and_start
     Scenario: A stopped workload serves on the same port when it is started again
       Given a web server is running
-      When the customer stops it
-      Then it is shown as stopped within 15 seconds
-      When the customer starts it
+      When the customer stops the web server
+      Then the web server is shown as stopped within 15 seconds
+      When the customer starts the web server
       Then every workload runs exactly once within 15 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      And the status showed every change on the server within 4 seconds, and never too early
 
     @PC-118 @PC-652
     Scenario: The port and the room of a removed workload can be ordered again
       Given a web server that takes most of a server is running
-      When the customer removes it
-      Then nothing of it is left within 15 seconds
+      When the customer removes the web server
+      Then nothing of the removed workload is left within 15 seconds
       When a customer orders the same port and the same share of the server again
       Then every workload runs exactly once within 15 seconds
 
     @PC-118 @PC-114
     Scenario: A removed workload is as unknown as one that never was
       Given a web server is running
-      When the customer removes it
-      Then nothing of it is left within 15 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      When the customer removes the web server
+      Then nothing of the removed workload is left within 15 seconds
+      And the status showed every change on the server within 4 seconds, and never too early
       When a customer tries to see, start and remove workloads that are not there
       Then it is refused because there is no such workload
       And nothing stored has changed

@@ -1,7 +1,7 @@
 Feature: Refused orders
 
-  Orders are written by hand and by scripts, and some by people who mean harm. A faulty one
-  must cost its sender one clear answer, and everybody else nothing: all customers share
+  Orders are written by hand and by scripts, and some by people who mean harm. A faulty order
+  must get one clear answer, and must not disturb other customers: all of them share
   the same schedulers and servers.
 
   Rule: A faulty order changes nothing and disturbs nobody
@@ -20,12 +20,12 @@ Feature: Refused orders
         | a folder of the server as volume |
         | services that demand all rights  |
         | a text that is too long          |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
       And the message is clear and has no technical details
       And each refusal names the field with the mistake
       And every answer comes within 1 second
-      But the correct request beside it is accepted
+      But a correct request of the same kind is accepted
 
     @PC-601 @serial
     Scenario: A stream of faulty orders does not slow down good ones

@@ -10,9 +10,9 @@ Feature: Status and output of workloads
     Scenario Outline: Status and output tell the end of <job>
       When a customer orders <job>
       And another customer orders <other job>
-      Then it is shown as <status> within 15 seconds
+      Then the first order is shown as <status> within 15 seconds
       And customers can read what their jobs have printed within 5 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      And the status showed every change on the server within 4 seconds, and never too early
 
       @smoke
       Examples: A good end
@@ -27,9 +27,9 @@ Feature: Status and output of workloads
     @PC-114
     Scenario: The status shows what somebody has done on the server
       Given a web server is running
-      When it is killed on its server
+      When the web server is killed on its server
       Then every workload runs exactly once within 13 seconds
-      And every status has followed the server within 4 seconds, and none went before it
+      And the status showed every change on the server within 4 seconds, and never too early
 
   Rule: Nobody has to wait for a workload that takes long
 
@@ -39,4 +39,4 @@ Feature: Status and output of workloads
       Then every answer comes within 2 seconds
       And every workload runs exactly once within 60 seconds
       And the jobs are shown as completed within 90 seconds
-      And every status has followed the server within 10 seconds, and none went before it
+      And the status showed every change on the server within 10 seconds, and never too early

@@ -8,15 +8,16 @@ Feature: Outages and updates of the cloud
 
     @PC-509 @PC-654 @PC-401 @critical @disruptive @needs.own.several_servers
     Scenario: A silent server loses its workloads, gets no new ones, and keeps no duplicate
-      One of its workloads fits no other server, and waits. The failure ends before the last line.
+      One workload of the silent server fits no other server, so it cannot move.
+      The silent server is connected again just before the last check.
 
       Given workloads are running on every server
       When one of the servers is cut off from the schedulers
       Then this server is shown as inactive within 10 seconds
-      And its workloads run on other servers within 26 seconds
+      And the workloads of this server run on other servers within 26 seconds
       When customers order 4 web servers one after the other
       And a customer orders a workload for this server
-      Then it is refused because no server offers what it needs
+      Then the last request is refused because no server offers what it needs
       And the refusal says for each server what is missing
       But the web servers are shown as running within 10 seconds
       And every workload runs exactly once within 15 seconds after the failure has ended
@@ -54,7 +55,7 @@ Feature: Outages and updates of the cloud
       Then for 10 seconds the other workloads are left alone
       And every order that was accepted so far runs within 35 seconds after the failure has ended
       And customers are served again within 15 seconds after the failure has ended
-      And orders were refused with the reason meanwhile
+      And orders during the failure were refused with the reason
       And every order had an answer within 5 seconds
       When every scheduler is replaced at once
       Then no order is lost, doubled, or carried out although it was refused
@@ -73,7 +74,9 @@ Feature: Outages and updates of the cloud
 
     @PC-710 @disruptive
     Scenario: New versions of gateway and scheduler are released without one failed request
-      Given customers are using the cloud on new, kept and slow connections
+      Some customers connect anew for each request, some keep their connection open, and some send their orders slowly.
+
+      Given customers are reading and ordering workloads, some over long-lived or slow connections
       When a new version of the gateway is released
       Then the release is complete within 2 minutes
       When a new version of the scheduler is released

@@ -9,11 +9,11 @@ Feature: Self-healing workloads
     @PC-501 @PC-112 @critical
     Scenario Outline: A workload that was <lost> on its server runs again
       Given a web server with settings of every kind is running
-      When it is <lost> on its server
+      When the web server is <lost> on its server
       Then every workload runs exactly once within 13 seconds
-      And its port has answered again within 13 seconds
-      And the platform has repaired it exactly once
-      And it has exactly the settings that were ordered
+      And the port of the web server has answered again within 13 seconds
+      And the platform has repaired the web server exactly once
+      And the workload has exactly the settings that were ordered
 
       @smoke
       Examples: The usual loss
@@ -28,10 +28,10 @@ Feature: Self-healing workloads
     @PC-501 @PC-112
     Scenario: The files of a workload outlive its repair
       Given a web server with settings of every kind is running
-      And it has written something into its volume
-      When it is deleted on its server
+      And the web server has written a file into its volume
+      When the web server is deleted on its server
       Then every workload runs exactly once within 13 seconds
-      And its volume still holds what it has written
+      And the volume of the web server still holds the file
 
     @PC-506 @serial @needs.own.repair_statistics
     Scenario: The statistics count each repair, and nothing else
@@ -43,7 +43,7 @@ Feature: Self-healing workloads
     @PC-508 @critical @disruptive
     Scenario Outline: All workloads of a busy server run after <something happens>
       Given workloads are running on every server
-      And this server has three more that run, and eleven on their way from a slow repository
+      And this server runs three more workloads, and is fetching eleven from a slow repository
       When <something happens>
       Then every workload runs exactly once within 60 seconds
       And for 2 seconds the other workloads are left alone
@@ -60,7 +60,7 @@ Feature: Self-healing workloads
     Scenario: Only the lost workload is repaired
       Given a web server is running
       And this server also has a healthy, a stopped and a finished workload
-      And somebody else runs a program with a similar name there
+      And this server runs a program with a similar name that the platform did not start
       When the web server is killed on its server
       Then for 10 seconds the other workloads are left alone
       And every workload runs exactly once within 13 seconds
@@ -69,9 +69,9 @@ Feature: Self-healing workloads
     Scenario: Neither a removal nor a new agent touches the neighbours
       Given a web server is running
       And this server also has a healthy, a stopped and a finished workload
-      And somebody else runs a program with a similar name there
-      When the customer removes it
-      Then nothing of it is left within 15 seconds
+      And this server runs a program with a similar name that the platform did not start
+      When the customer removes the web server
+      Then nothing of the removed workload is left within 15 seconds
       When the agent of this server crashes
       Then for 10 seconds the other workloads are left alone
 
@@ -79,13 +79,13 @@ Feature: Self-healing workloads
 
     @PC-505 @slow
     Scenario Outline: The platform gives up on <something>
-      An image is asked for three times; anything else gets five repairs after its first attempt.
+      The platform tries three times to fetch an image. Any other workload gets a first attempt and five repairs.
 
       When a customer orders <something>
       And another customer orders a web server
       Then the web server runs exactly once within 10 seconds
       And the first order is shown as failed within 60 seconds
-      And it was tried <attempts> times, with growing pauses
+      And the failed workload was tried <attempts> times, with growing pauses
 
       Examples: What cannot be fetched
         | something                    | attempts |
@@ -95,8 +95,8 @@ Feature: Self-healing workloads
     @PC-505 @slow @needs.own.stop_and_start
     Scenario: A program that always ends is tried again only when its customer asks
       When a customer orders a program that ends at once
-      Then it is shown as failed within 60 seconds
-      And it was tried 6 times, with growing pauses
-      And for 20 seconds it is not tried again
-      When the customer starts it
-      Then it is tried again within 15 seconds
+      Then the workload is shown as failed within 60 seconds
+      And the failed workload was tried 6 times, with growing pauses
+      And for 20 seconds the failed workload is not tried again
+      When the customer starts the failed workload
+      Then the failed workload is tried again within 15 seconds

@@ -1,7 +1,7 @@
 Feature: Speed of the cloud under load
 
   On a busy day customers order all the time, and the platform runs for months without a restart.
-  It must keep up, answer before people give up, and give back what it has needed:
+  It must keep up, answer before people give up, and free the memory and disk that it has used:
   a platform that grows with every workload fails on a day when nothing special happens.
 
   Rule: The platform keeps up with its orders
@@ -21,7 +21,7 @@ Feature: Speed of the cloud under load
     Scenario: Slow repositories do not hold up a web server
       When customers order 8 slow repositories at the same moment
       And a customer orders a web server
-      Then it is shown as running within 10 seconds
+      Then the web server is shown as running within 10 seconds
 
   Rule: Every page of the gateway answers quickly
 
@@ -35,10 +35,10 @@ Feature: Speed of the cloud under load
 
     @PC-707 @PC-801 @serial @needs.own.output
     Scenario: The platform is as small and as quick after 200 workloads as before
-      Given the figures of all parts have been read
+      Given the metrics of all parts have been read
       When 200 workloads are ordered, print something and are removed
       And the restarts of all parts are looked up
-      Then memory, files, threads, disks and records are back at their level within 60 seconds
+      Then memory, files, threads, disks and records are back at their earlier level within 60 seconds
       And the last orders took at most 20 % longer than the first
-      And the figures have no series for single workloads
+      And the number of metrics does not grow with the number of workloads
       And no part has crashed since the installation

@@ -2,7 +2,7 @@ Feature: Data consistency
 
   Monolith and listings service each have a database of their own, and what is published
   in one is copied to the other. If the two differ, a customer sees an old price or a
-  listing that was sold long ago, depending on who happens to answer.
+  listing that was sold long ago, depending on which of the two answers.
 
   Rule: As long as the roll-out is switched on, both sides hold the same listings
 
@@ -16,7 +16,7 @@ Feature: Data consistency
       Given the roll-out is switched off
       When 40 people of every kind publish, open, search for, change and remove a listing one after the other
       Then everybody is served by the monolith
-      And for 5 seconds nothing is copied
+      And for 5 seconds no listing is copied to the listings service
       When the roll-out is switched on at 0 %
       Then monolith and listings service hold the same listings within 30 seconds
 
@@ -45,7 +45,7 @@ Feature: Data consistency
 
     @SV-405
     Scenario: No picture and no attribute is there without its listing
-      Agreed is that each belongs to a listing, and that both databases refuse one that does not.
+      The agreement: every picture and attribute belongs to a listing, and both databases refuse any other.
 
       When the databases are looked up
       Then they are exactly as agreed

@@ -1,8 +1,8 @@
 Feature: Gradual roll-out
 
   Customers are moved from the monolith to the listings service step by step: first
-  those who were invited, then a growing share of all. Whoever is moved by mistake, or
-  goes back and forth, may miss a listing, and the seller misses a sale.
+  those who were invited, then a growing share of all. A customer who is moved by mistake,
+  or goes back and forth, may miss a listing, and the seller misses a sale.
 
   Rule: Nobody is moved before the operator wants it
 
@@ -17,7 +17,7 @@ Feature: Gradual roll-out
         | 3      | members of staff  | listings service |
 
       @SV-302
-      Examples: Whose number only contains that of an invited customer
+      Examples: Not invited, but with a similar customer number, such as 142 for the invited 42
         | number | people                         | side     |
         | 3      | customers with similar numbers | monolith |
 
@@ -35,7 +35,7 @@ Feature: Gradual roll-out
     Scenario: A roll-out that is switched off moves nobody, not even invited customers and staff
       Only the word "true" switches it on.
 
-      When 60 people of every kind come after each of these changes of the roll-out:
+      When 60 people of every kind use the marketplace after each of these roll-out changes:
         | switch | share |
         | false  | 100   |
         | 1      | 100   |
@@ -45,7 +45,7 @@ Feature: Gradual roll-out
 
     @SV-311 @disruptive
     Scenario: A mistyped share moves nobody
-      When 100 ordinary customers come after each of these changes of the roll-out:
+      When 100 ordinary customers use the marketplace after each of these roll-out changes:
         | switch | share   |
         | true   | invalid |
         | true   | -10     |
@@ -53,7 +53,7 @@ Feature: Gradual roll-out
         | true   | 12.5    |
         | true   |         |
       Then the monolith serves everybody each time
-      And its log names each mistyped share
+      And the log of the monolith names each mistyped share
 
   Rule: Each step moves the announced share of customers, and they stay where they are
 
@@ -61,7 +61,7 @@ Feature: Gradual roll-out
     Scenario: The share of moved customers grows from nobody to everybody
       The monolith is restarted at each change, also where the share stays the same.
 
-      When 1000 ordinary customers come after each of these changes of the roll-out:
+      When 1000 ordinary customers use the marketplace after each of these roll-out changes:
         | switch | share |
         | true   | 0     |
         | true   | 10    |
@@ -71,7 +71,7 @@ Feature: Gradual roll-out
         | true   | 75    |
         | true   | 100   |
       Then no customer goes back and forth between the two sides
-      And the announced share of them is moved each time
+      And the announced share of customers is served by the listings service each time
 
   Rule: Counters and logs say who answered, and why
 

@@ -3,14 +3,15 @@ Feature: Marketplace readiness
   The marketplace is moving from one old program, the monolith, to a new one for its
   listings: the listings service. The monolith still receives every customer, and asks the
   listings service for those who were moved. Before a customer comes, the operator must
-  know whether both work together. A direct caller asks the listings service itself.
+  know whether both work together.
+  A direct caller is a program that calls the listings service without the monolith.
 
   Rule: The operator soon knows whether the marketplace is ready
 
     @SV-110 @smoke @critical
     Scenario: Nine quick checks take at most ten seconds
-      The checks are health, address, first answer and search index of the listings service,
-      both databases, the way from the monolith, the roll-out, and ten readers at once.
+      Four check the listings service: its health, its address, a first answer and its search index.
+      The others check the two databases, a call from the monolith, the roll-out, and ten readers at once.
 
       When the readiness of the marketplace is looked up
       Then all checks pass within 10 seconds
@@ -34,7 +35,7 @@ Feature: Marketplace readiness
       Then all checks pass within 3 seconds
 
     @SV-102
-    Scenario: Whoever is behind an address of the marketplace answers there
+    Scenario: Each internal address of the marketplace leads to instances that work
       When the internal addresses are looked up
       Then each address leads to exactly the instances that work
       And every answer comes within 3 seconds

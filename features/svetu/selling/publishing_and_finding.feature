@@ -1,8 +1,9 @@
 Feature: Publishing and finding listings
 
-  A seller who has published a lamp expects buyers to find it at once, whoever answers
+  A seller who has published a lamp expects buyers to find it at once, whichever side answers
   them. A listing that nobody finds is not sold, and one that was removed and is still
-  found costs the seller a refund. A direct caller asks the listings service itself.
+  found costs the seller a refund.
+  A direct caller is a program that calls the listings service without the monolith.
 
   Rule: Everybody gets the listing that was asked for
 
@@ -34,7 +35,7 @@ Feature: Publishing and finding listings
     @SV-404
     Scenario: Both sides find the same listings by word, category and price
       When a seller publishes listings in several categories and at several prices
-      Then both sides find them by word, category and price within 5 seconds
+      Then both sides find these listings by word, category and price within 5 seconds
 
     @SV-404 @needs.own.search_index
     Scenario: Search finds every listing that is for sale, and none that was removed
@@ -80,5 +81,5 @@ Feature: Publishing and finding listings
         | a price of zero       |
         | a price below zero    |
         | an unknown category   |
-      Then it is refused because it contains a mistake
+      Then each of these requests is refused because it contains a mistake
       And nothing stored has changed

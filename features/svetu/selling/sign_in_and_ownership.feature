@@ -14,7 +14,7 @@ Feature: Sign-in and ownership
 
     @SV-203 @smoke @critical
     Scenario: Nobody can change a listing with the sign-in of another customer
-      When somebody tries to change the listing of a seller with the sign-in of another customer
+      When a stranger tries to change the listing of a seller with the sign-in of another customer
       Then it is refused because only the seller may change it
       And nothing stored has changed
 
@@ -22,7 +22,7 @@ Feature: Sign-in and ownership
 
     @critical
     Scenario Outline: Nobody can change a listing with <something>
-      When somebody tries to change the listing of a seller with <something>
+      When a stranger tries to change the listing of a seller with <something>
       Then it is refused because nobody is signed in
       And nothing stored has changed
 

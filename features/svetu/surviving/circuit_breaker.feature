@@ -16,7 +16,7 @@ Feature: A failing listings service is left alone
       And every answer comes within 200 milliseconds
       And the monolith reports that its circuit breaker is open
       When an invited customer opens listings until the circuit breaker is closed
-      Then it has taken 2 successful trials
+      Then the circuit breaker has closed after 2 successful trial calls
 
     @SV-604 @disruptive @needs.fault_proxy
     Scenario: Four failures, a success and four failures do not stop the calls
@@ -30,8 +30,8 @@ Feature: A failing listings service is left alone
     @SV-607 @SV-608 @disruptive
     Scenario Outline: It is no failure when customers <do>
       When 20 invited customers <do> one after the other
-      Then the listings service was asked once for each request, and has answered itself
-      And it is refused because <reason>
+      Then the listings service was asked once for each request, and the monolith passed on its answer
+      And each of these requests is refused because <reason>
 
       Examples: Requests that must be refused
         | do                                | reason                        |

@@ -45,7 +45,7 @@ Feature: Crashes, lost databases and releases of the marketplace
       When every instance of the <database> is stopped for 15 seconds
       Then the <part> is taken out of service within 15 seconds
       And customers are served by both sides again within 30 seconds after the failure has ended
-      And nobody was told that the listing does not exist
+      And no customer was told that an existing listing does not exist
       And everything that was confirmed to them is there exactly once
       And no instance of the <part> has restarted
 

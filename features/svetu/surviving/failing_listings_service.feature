@@ -1,7 +1,7 @@
 Feature: Failure of the listings service
 
   While the listings service is new it may fail, and the monolith still has every listing.
-  So nobody has to notice: the monolith answers in its place, and soon enough. A customer
+  So customers need not notice: the monolith answers instead, and soon enough. A customer
   who sees an error, or an empty page, buys elsewhere.
 
   Rule: The monolith answers for a listings service that cannot
@@ -40,14 +40,14 @@ Feature: Failure of the listings service
       Then everybody gets the right listing
       And every answer comes within 750 milliseconds
       When an invited customer opens an unknown listing
-      Then it is refused because nobody can tell at the moment
+      Then the last request is refused because the listing cannot be looked up at the moment
 
     @SV-613 @disruptive
     Scenario: While both databases are away customers are told to try again
       When every instance of the listings database is stopped for 60 seconds
       And every instance of the monolith database is stopped for 60 seconds
       And an invited customer opens an unknown listing
-      Then it is refused because nobody can tell at the moment
+      Then the last request is refused because the listing cannot be looked up at the moment
       And every answer comes within 750 milliseconds
 
   Rule: Reading is tried up to three times, and publishing never creates a second listing
@@ -57,7 +57,8 @@ Feature: Failure of the listings service
 
     @SV-608 @disruptive @needs.fault_proxy
     Scenario: A read that fails is tried three times, and all that within half a second
-      A call that fails on the way has not got through. One that is answered with an error is not repeated.
+      A call that fails on the way never reaches the listings service, and is repeated.
+      A call that the listings service answers with an error is not repeated.
 
       When the next two calls to the listings service fail on the way
       And an invited customer opens a listing
@@ -78,11 +79,11 @@ Feature: Failure of the listings service
 
     @SV-609 @critical @disruptive @needs.fault_proxy
     Scenario: A seller who was not told whether a listing was published tries again, and it is there once
-      The listings service has stored it. In the end a search on either side must find it exactly once.
+      The listing is stored, and only the answer is lost. In the end each side must find the listing exactly once.
 
       When the next answer of the listings service is lost
       And an invited customer publishes a listing
-      Then it is refused because nobody knows whether it was published
+      Then it is refused because the monolith does not know whether the listing was published
       When the same person tries again
       Then everybody gets the right listing
       And monolith and listings service hold the same listings within 5 seconds

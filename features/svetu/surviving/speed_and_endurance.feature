@@ -1,9 +1,9 @@
 Feature: Speed and endurance
 
   Nobody looks through a slow marketplace. Both sides must be fast for almost everybody, and
-  stay so: whoever needs a little more memory with every request stops in the end.
+  stay so: a program that needs a little more memory with every request stops in the end.
   Half of the customers here are served by the listings service, and each half is judged alone.
-  Whoever the monolith has to serve in the place of the listings service counts as turned away.
+  A customer of the listings service who is served by the monolith instead counts as turned away.
 
   Rule: Both sides are fast and reliable, and stay so
 

@@ -27,12 +27,12 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Trial": {
         "a visitor signs up once": signing_up.with_mistakes,
         "a customer replaces the password once": passwords.with_mistakes,
-        "somebody logs in once": sessions.log_in_wrongly,
-        "somebody shows a session at three protected pages once": sessions.open_pages,
-        "somebody shows a renewal code once": sessions.renew_falsely,
+        "a stranger tries to log in once": sessions.log_in_wrongly,
+        "a stranger opens three protected pages with a false session, once": sessions.open_pages,
+        "a stranger sends a false renewal code once": sessions.renew_falsely,
         "the operator sends the form for a model once": mistakes.in_model_form,
         "the operator sends the form for a cluster once": mistakes.in_cluster_form,
-        "somebody tries every address of the gateway once": refused.with_wrong_keys,
+        "a caller tries every address of the gateway once": refused.with_wrong_keys,
         "the customer asks one question": refused.with_mistakes,
     },
     "OfVisitor": {**signing_up.DEEDS, **rights.VISITOR},
@@ -64,4 +64,56 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Messages": messages.MESSAGES,
     "Wish": suggestions.WISHES,
     "Truth": troubles.STATES,
+}
+
+# Parameter type -> wording of release 15a9604 -> today's. The former still parses, and is not listed.
+FORMERLY: Mapping[str, Mapping[str, str]] = {
+    "Trial": {
+        "somebody logs in once": "a stranger tries to log in once",
+        "somebody shows a session at three protected pages once": (
+            "a stranger opens three protected pages with a false session, once"
+        ),
+        "somebody shows a renewal code once": "a stranger sends a false renewal code once",
+        "somebody tries every address of the gateway once": "a caller tries every address of the gateway once",
+    },
+    "OfVisitor": {
+        "signs up as an administrator, and tries what only administrators may do": (
+            "asks for the administrator role when signing up, and tries what only administrators may do"
+        ),
+        "signs up, calls himself an administrator, and tries what only administrators may do": (
+            "signs up and then asks for the administrator role, and tries what only administrators may do"
+        ),
+    },
+    "OfStranger": {
+        "logs in once more than agreed from one address": (
+            "logs in once more than the limit allows from one network address"
+        ),
+        "signs up once more than agreed from one address": (
+            "signs up once more than the limit allows from one network address"
+        ),
+        "renews a session once more than agreed from one address": (
+            "renews a session once more than the limit allows from one network address"
+        ),
+        "logs in once more than agreed, and names another address each time": (
+            "logs in once more than the limit allows, with a forged network address each time"
+        ),
+        "guesses the password from five addresses, and then has the right one": (
+            "tries a wrong password from five network addresses, and then the right password"
+        ),
+    },
+    "Messages": {
+        "every earlier message again, the newest first": "all earlier progress messages again, the newest first",
+        "a late message of success": "a late message that the work has succeeded",
+        "every earlier message again, and a late one of failure": (
+            "all earlier progress messages again, and then a message that the work has failed"
+        ),
+    },
+    "Order": {
+        "a slow model for one user, and the same for two": "a slow model twice, for one user and for two users",
+    },
+    "OfOperator": {
+        "deploys a slow model for one user, and the same for two": (
+            "deploys a slow model twice, for one user and for two users"
+        ),
+    },
 }

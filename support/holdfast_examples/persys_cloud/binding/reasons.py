@@ -15,10 +15,10 @@ def _reason(text: str, *ways: tuple[int, str]) -> Reason:
 _ALL = (
     Reason("the certificate is not valid", 0),  # the connection ends without an answer
     _reason("only the gateway may call", (403, "caller_not_allowed")),
-    _reason("no workloads are taken there", (404, "not_found")),
+    _reason("this port takes no orders", (404, "not_found")),
     _reason("the signature is not valid", (401, "auth_missing"), (401, "auth_signature")),
     _reason("a server speaks only for itself", (401, "auth_sender")),
-    _reason("the command is not fresh", (401, "auth_stale"), (401, "auth_replayed")),
+    _reason("the command was used before, or was not signed just now", (401, "auth_stale"), (401, "auth_replayed")),
     _reason("the sign-in cannot be finished", (401, "bad_state"), (400, "bad_code")),
     _reason("nobody is signed in", (401, "bad_token")),
     _reason("it contains a mistake", (422, "invalid_request"), (413, "too_large")),

@@ -10,6 +10,7 @@ SYSTEM = System(
     own=Own,
     installation=f"{__package__}.cloud:PersysCloud",
     words=f"{__package__}.words:WORDS",
+    former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",
     steps=["persys_cloud_*steps.py"],
 )

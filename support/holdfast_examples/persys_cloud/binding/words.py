@@ -22,7 +22,7 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         **signatures.FORGED,
         "a server registers once": signatures.register_wrongly,
         "a customer sends one order": faulty.send_mistakes,
-        "somebody comes back from GitHub once": github.come_back_wrongly,
+        "a person tries to finish the sign-in once": github.come_back_wrongly,
     },
     "Pretence": {**certificates.PRETENCES, "asks for the repositories": github.ask_with},
     "Credentials": [*certificates.CREDENTIALS, github.OTHER_ISSUER],
@@ -40,12 +40,47 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
         "orders a workload for a port that is free on only one server": room.order_taken_port,
         "orders a workload for a label that no server has": room.order_unknown_label,
         "orders a workload for this server": room.order_for_this_server,
-        "orders a workload for a server that belongs to the test": signatures.order_on_a_stand_in,
+        "orders a workload for a test server that records its commands": signatures.order_on_a_stand_in,
         "sends 20 large orders at once to all schedulers, and each server has room for four": room.order_large_ones,
-        "orders under the name of somebody else": certificates.order_as_somebody_else,
+        "orders under a false name": certificates.order_as_somebody_else,
         "hides commands in every text of an order": hidden_commands.send,
         "has one order accepted, one refused and one repaired": trails.order_three_ways,
-        "asks for the workloads under a request number that nobody can use": trails.ask_with_unusable_number,
-        "orders with a secret and signs in, while others are refused in every way": trails.use_every_secret,
+        "asks for the workloads with an invalid request number": trails.ask_with_unusable_number,
+        "orders a workload with a secret and signs in, while strangers send forged requests": trails.use_every_secret,
+    },
+}
+
+# Parameter type -> wording of release 15a9604 -> today's. The former still parses, and is not listed.
+FORMERLY: Mapping[str, Mapping[str, str]] = {
+    "Unable": {
+        "its agent": "the agent of this server",
+    },
+    "Doing": {
+        "using the cloud on new, kept and slow connections": (
+            "reading and ordering workloads, some over long-lived or slow connections"
+        ),
+    },
+    "Reason": {
+        "the command is not fresh": "the command was used before, or was not signed just now",
+        "no workloads are taken there": "this port takes no orders",
+    },
+    "Trial": {
+        "somebody comes back from GitHub once": "a person tries to finish the sign-in once",
+        "somebody sends one command to an agent": "a caller sends one command to an agent",
+        "somebody sends one registration to a scheduler": "a caller sends one registration to a scheduler",
+        "somebody sends one heartbeat to a scheduler": "a caller sends one heartbeat to a scheduler",
+    },
+    "Errand": {
+        "asks for the workloads under a request number that nobody can use": (
+            "asks for the workloads with an invalid request number"
+        ),
+        "orders with a secret and signs in, while others are refused in every way": (
+            "orders a workload with a secret and signs in, while strangers send forged requests"
+        ),
+        "orders something else under the same id": "sends a different order with the same id",
+        "orders under the name of somebody else": "orders under a false name",
+        "orders a workload for a server that belongs to the test": (
+            "orders a workload for a test server that records its commands"
+        ),
     },
 }

@@ -13,13 +13,13 @@ def _reason(text: str, status: int, code: str, of_grpc: str = "") -> Reason:
     return Reason(text, status, {"error.code": code}, also=also)
 
 
-UNCERTAIN = "nobody knows whether it was published"
+UNCERTAIN = "the monolith does not know whether the listing was published"
 _ALL = (
     _reason("it contains a mistake", 400, "invalid_request", "INVALID_ARGUMENT"),
     _reason("there is no such listing", 404, "listing_not_found", "NOT_FOUND"),
     _reason("nobody is signed in", 401, "unauthorized", "UNAUTHENTICATED"),
     _reason("only the seller may change it", 403, "permission_denied", "PERMISSION_DENIED"),
     _reason(UNCERTAIN, 503, "outcome_unknown"),
-    _reason("nobody can tell at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
+    _reason("the listing cannot be looked up at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
 )
 REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}

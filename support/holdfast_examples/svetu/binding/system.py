@@ -10,5 +10,6 @@ SYSTEM = System(
     own=Own,
     installation=f"{__package__}.market:Svetu",
     words=f"{__package__}.words:WORDS",
+    former_words=f"{__package__}.words:FORMERLY",
     steps=["svetu_*steps.py"],
 )

@@ -45,3 +45,11 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Deeds": list(visits.DEEDS),
     "Stage": rollout.STAGES,
 }
+
+# Parameter type -> wording of release 15a9604 -> today's. The former still parses, and is not listed.
+FORMERLY: Mapping[str, Mapping[str, str]] = {
+    "Reason": {
+        "nobody can tell at the moment": "the listing cannot be looked up at the moment",
+        "nobody knows whether it was published": "the monolith does not know whether the listing was published",
+    },
+}

@@ -99,7 +99,7 @@ def test_who_has_served_somebody_is_told_by_the_answer() -> None:
     [
         ("there is no such listing", (404, "listing_not_found"), (404, "NOT_FOUND")),
         ("nobody is signed in", (401, "unauthorized"), (401, "UNAUTHENTICATED")),
-        ("nobody can tell at the moment", (503, "temporarily_unavailable"), (503, "UNAVAILABLE")),
+        ("the listing cannot be looked up at the moment", (503, "temporarily_unavailable"), (503, "UNAVAILABLE")),
     ],
 )
 def test_both_sides_refuse_for_the_same_reasons(reason: str, of_monolith: Any, of_service: Any) -> None:

@@ -5,7 +5,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The accepted twin
     Given a shop whose "accepted twin" is "<state>"
-    Then it is accepted without the mistake
+    Then the same request is accepted without the mistake
 
     Examples:
       | state  |
@@ -14,7 +14,9 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The withdrawn session
     Given a shop whose "withdrawn session" is "<state>"
-    Then it is refused everywhere within 1 second because nobody is logged in
+    Then the old session is refused everywhere within 1 second because nobody is logged in
+    And the old key is refused everywhere within 1 second because nobody is logged in
+    And a question to the model is refused everywhere within 1 second because nobody is logged in
 
     Examples:
       | state  |
@@ -23,7 +25,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The likeness of refusals
     Given a shop whose "likeness of refusals" is "<state>"
-    Then everybody gets the same answer
+    Then every attempt gets the same answer
 
     Examples:
       | state  |
@@ -32,7 +34,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The race for a name
     Given a shop whose "race for a name" is "<state>"
-    Then exactly one of them succeeds
+    Then exactly one of these requests succeeds
 
     Examples:
       | state  |
@@ -113,7 +115,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The capacity for more users
     Given a shop whose "capacity for more users" is "<state>"
-    Then the one for more users has more instances, and answers at least 50 % more questions
+    Then the model for more users has more instances, and answers at least 50 % more questions
 
     Examples:
       | state  |
@@ -122,7 +124,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The ended session in an outage
     Given a shop whose "ended session in an outage" is "<state>"
-    Then ended sessions, revoked keys and unknown keys have opened nothing
+    Then ended sessions, revoked keys and unknown keys were never accepted
 
     Examples:
       | state  |
@@ -131,7 +133,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The refusal without the database
     Given a shop whose "refusal without the database" is "<state>"
-    Then whoever was not served was told within 5 seconds that the database is away
+    Then every customer who was not served was told within 5 seconds that the database is away
 
     Examples:
       | state  |
@@ -140,7 +142,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The working parts of the platform
     Given a shop whose "working parts of the platform" is "<state>"
-    Then it shows within 60 seconds that every part works
+    Then the health check shows within 60 seconds that every part works
 
     Examples:
       | state  |
@@ -149,7 +151,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The health check of the platform
     Given a shop whose "health check of the platform" is "<state>"
-    Then it names the simulator and the usage service, and nothing else
+    Then the health check names the simulator and the usage service, and nothing else
 
     Examples:
       | state  |
@@ -176,7 +178,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The order of the steps
     Given a shop whose "order of the steps" is "<state>"
-    Then its steps were reported in order, and nothing went back
+    Then the steps of the work were reported in order, and the progress never went back
 
     Examples:
       | state  |
@@ -185,7 +187,8 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The offer before the end
     Given a shop whose "offer before the end" is "<state>"
-    Then it was not offered before its last step
+    Then the model was not offered to customers before the last step
+    And the cluster was not listed before the last step
 
     Examples:
       | state  |
@@ -194,7 +197,11 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The witness of the work
     Given a shop whose "witness of the work" is "<state>"
-    Then it is really there, once and as it was entered
+    Then the model runs exactly once, with the settings that were entered
+    And each model runs exactly once, with the settings that were entered
+    And the cloud model is listed exactly once, with the settings that were entered
+    And the cluster is listed exactly once, with its real size
+    And the new cluster or model exists exactly once, with the settings that were entered
 
     Examples:
       | state  |
@@ -203,7 +210,10 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The rest of failed work
     Given a shop whose "rest of failed work" is "<state>"
-    Then nothing of it is left after 10 seconds
+    Then nothing of the model is left after 10 seconds
+    And nothing of the failed model is left after 10 seconds
+    And nothing of the new cluster is left after 10 seconds
+    And nothing of the cancelled work is left after 10 seconds
 
     Examples:
       | state  |
@@ -248,7 +258,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The form without its service
     Given a shop whose "form without its service" is "<state>"
-    Then the form is where it was, or has failed with the reason
+    Then the form is still at the same step, or shows why it has failed
 
     Examples:
       | state  |
@@ -275,7 +285,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The unreadable message
     Given a shop whose "unreadable message" is "<state>"
-    Then both are set aside within 30 seconds
+    Then both messages are set aside within 30 seconds
 
     Examples:
       | state  |
@@ -293,7 +303,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The cluster that is away
     Given a shop whose "cluster that is away" is "<state>"
-    Then no model can be deployed to it
+    Then no model can be deployed to the cluster
 
     Examples:
       | state  |
@@ -311,7 +321,7 @@ Feature: Sentences about the platform for models can fail
 
   Scenario Outline: The time to the first answer
     Given a shop whose "time to the first answer" is "<state>"
-    Then all of this took at most 120 seconds
+    Then the whole scenario took at most 120 seconds
 
     Examples:
       | state  |

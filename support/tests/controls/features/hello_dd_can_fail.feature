@@ -14,7 +14,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The page without a price
     Given a shop whose "page without a price" is "<state>"
-    Then the right stock is shown, and the rest is said to be missing
+    Then the right stock is shown, and the other figure is marked as missing
 
     Examples:
       | state  |
@@ -68,7 +68,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The health check
     Given a shop whose "health check" is "<state>"
-    Then it says that every service works
+    Then the health check says that every service works
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Sentences about the online store can fail
 
   Scenario Outline: The health check without a service
     Given a shop whose "health check without a service" is "<state>"
-    Then it says that only the price service does not work
+    Then the health check says that only the price service does not work
 
     Examples:
       | state  |

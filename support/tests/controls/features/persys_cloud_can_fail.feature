@@ -24,7 +24,8 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The status of a workload
     Given a shop whose "status of a workload" is "<state>"
-    Then it is shown as failed within 15 seconds
+    Then the workload is shown as failed within 15 seconds
+    And the web server is shown as failed within 15 seconds
     And the first order is shown as failed within 15 seconds
 
     Examples:
@@ -52,7 +53,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The course of a status
     Given a shop whose "course of a status" is "<state>"
-    Then every status has followed the server within 4 seconds, and none went before it
+    Then the status showed every change on the server within 4 seconds, and never too early
 
     Examples:
       | state  |
@@ -61,7 +62,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The remains of a workload
     Given a shop whose "remains of a workload" is "<state>"
-    Then nothing of it is left within 15 seconds
+    Then nothing of the removed workload is left within 15 seconds
 
     Examples:
       | state  |
@@ -70,7 +71,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The settings of a workload
     Given a shop whose "settings of a workload" is "<state>"
-    Then it has exactly the settings that were ordered
+    Then the workload has exactly the settings that were ordered
 
     Examples:
       | state  |
@@ -79,7 +80,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The volume of a workload
     Given a shop whose "volume of a workload" is "<state>"
-    Then its volume still holds what it has written
+    Then the volume of the web server still holds the file
 
     Examples:
       | state  |
@@ -88,7 +89,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The order that is repeated
     Given a shop whose "order that is repeated" is "<state>"
-    Then it was started exactly once
+    Then the workload was started exactly once
 
     Examples:
       | state  |
@@ -106,7 +107,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The port of a workload
     Given a shop whose "port of a workload" is "<state>"
-    Then its port has answered again within 13 seconds
+    Then the port of the web server has answered again within 13 seconds
 
     Examples:
       | state  |
@@ -115,7 +116,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The repair of a workload
     Given a shop whose "repair of a workload" is "<state>"
-    Then the platform has repaired it exactly once
+    Then the platform has repaired the web server exactly once
 
     Examples:
       | state  |
@@ -124,7 +125,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The former leading scheduler
     Given a shop whose "former leading scheduler" is "<state>"
-    Then it is not repaired a second time after the failure has ended
+    Then the web server is not repaired a second time after the failure has ended
 
     Examples:
       | state  |
@@ -151,7 +152,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The attempts of a hopeless workload
     Given a shop whose "attempts of a hopeless workload" is "<state>"
-    Then it was tried 6 times, with growing pauses
+    Then the failed workload was tried 6 times, with growing pauses
 
     Examples:
       | state  |
@@ -160,7 +161,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The workload that was given up
     Given a shop whose "workload that was given up" is "<state>"
-    Then for 50 milliseconds it is not tried again
+    Then for 50 milliseconds the failed workload is not tried again
 
     Examples:
       | state  |
@@ -169,7 +170,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The workload that is started again
     Given a shop whose "workload that is started again" is "<state>"
-    Then it is tried again within 15 seconds
+    Then the failed workload is tried again within 15 seconds
 
     Examples:
       | state  |
@@ -205,7 +206,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The correct request beside
     Given a shop whose "correct request beside" is "<state>"
-    Then the correct request beside it is accepted
+    Then a correct request of the same kind is accepted
 
     Examples:
       | state  |
@@ -322,7 +323,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The leading scheduler
     Given a shop whose "leading scheduler" is "<state>"
-    Then exactly one scheduler leads at each of 2 looks
+    Then exactly one scheduler leads in each of 2 checks
 
     Examples:
       | state  |
@@ -340,7 +341,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The registration of a new server
     Given a shop whose "registration of a new server" is "<state>"
-    Then it is registered with its size and labels within 10 seconds after its start
+    Then the new server is registered with its size and labels within 10 seconds after its start
 
     Examples:
       | state  |
@@ -349,7 +350,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The work of a new server
     Given a shop whose "work of a new server" is "<state>"
-    Then a workload runs on it within 15 seconds after its start
+    Then the new server runs a workload within 15 seconds after its start
 
     Examples:
       | state  |
@@ -367,7 +368,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The workloads of a lost server
     Given a shop whose "workloads of a lost server" is "<state>"
-    Then its workloads run on other servers within 26 seconds
+    Then the workloads of this server run on other servers within 26 seconds
 
     Examples:
       | state  |
@@ -376,7 +377,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The server that fits
     Given a shop whose "server that fits" is "<state>"
-    Then it is placed on the only server that fits
+    Then the workload is placed on the only server that fits
 
     Examples:
       | state  |
@@ -394,7 +395,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The large orders
     Given a shop whose "large orders" is "<state>"
-    Then each server has got exactly as many as it has room for
+    Then each server has got exactly as many workloads as it has room for
 
     Examples:
       | state  |
@@ -412,7 +413,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The spread of workloads
     Given a shop whose "spread of workloads" is "<state>"
-    Then no server has more than 4 workloads more than another
+    Then the fullest server has at most 4 workloads more than the emptiest
 
     Examples:
       | state  |
@@ -448,7 +449,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The refusals of orders
     Given a shop whose "refusals of orders" is "<state>"
-    Then orders were refused with the reason meanwhile
+    Then orders during the failure were refused with the reason
 
     Examples:
       | state  |
@@ -484,7 +485,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The level of use
     Given a shop whose "level of use" is "<state>"
-    Then memory, files, threads, disks and records are back at their level within 60 seconds
+    Then memory, files, threads, disks and records are back at their earlier level within 60 seconds
 
     Examples:
       | state  |
@@ -502,7 +503,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The figures of the cloud
     Given a shop whose "figures of the cloud" is "<state>"
-    Then the figures show exactly these requests, workloads and repairs
+    Then the metrics show exactly these requests, workloads and repairs
 
     Examples:
       | state  |
@@ -511,7 +512,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The series of the cloud
     Given a shop whose "series of the cloud" is "<state>"
-    Then the figures have no series for single workloads
+    Then the number of metrics does not grow with the number of workloads
 
     Examples:
       | state  |
@@ -520,7 +521,7 @@ Feature: Sentences about the cloud can fail
 
   Scenario Outline: The course of an order
     Given a shop whose "course of an order" is "<state>"
-    Then the logs tell its course in the order of time within 5 seconds, and no error
+    Then the logs show the repaired order step by step within 5 seconds, and no error
 
     Examples:
       | state  |

@@ -59,7 +59,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The roll-out that is off
     Given a shop whose "roll-out that is off" is "<state>"
-    Then for 1 second nothing is copied
+    Then for 1 second no listing is copied to the listings service
 
     Examples:
       | state  |
@@ -77,7 +77,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The mistyped shares in the log
     Given a shop whose "mistyped shares in the log" is "<state>"
-    Then its log names each mistyped share
+    Then the log of the monolith names each mistyped share
 
     Examples:
       | state  |
@@ -86,7 +86,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The growing roll-out
     Given a shop whose "growing roll-out" is "<state>"
-    Then the announced share of them is moved each time
+    Then the announced share of customers is served by the listings service each time
 
     Examples:
       | state  |
@@ -104,7 +104,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The searches on both sides
     Given a shop whose "searches on both sides" is "<state>"
-    Then both sides find them by word, category and price within 5 seconds
+    Then both sides find these listings by word, category and price within 5 seconds
 
     Examples:
       | state  |
@@ -131,7 +131,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The refusals of the listings service
     Given a shop whose "refusals of the listings service" is "<state>"
-    Then the listings service was asked once for each request, and has answered itself
+    Then the listings service was asked once for each request, and the monolith passed on its answer
 
     Examples:
       | state  |
@@ -140,7 +140,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The calls for a refusal
     Given a shop whose "calls for a refusal" is "<state>"
-    Then the listings service was asked once for each request, and has answered itself
+    Then the listings service was asked once for each request, and the monolith passed on its answer
 
     Examples:
       | state  |
@@ -149,7 +149,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The answers during an outage
     Given a shop whose "answers during an outage" is "<state>"
-    Then nobody was told that the listing does not exist
+    Then no customer was told that an existing listing does not exist
 
     Examples:
       | state  |
@@ -167,7 +167,7 @@ Feature: Sentences about the marketplace can fail
 
   Scenario Outline: The trials of the circuit breaker
     Given a shop whose "trials of the circuit breaker" is "<state>"
-    Then it has taken 2 successful trials
+    Then the circuit breaker has closed after 2 successful trial calls
 
     Examples:
       | state  |

@@ -105,7 +105,10 @@ def _lock(system: BudStack) -> None:
 
 
 DEEDS: Mapping[str, Callable[[BudStack], None]] = {
-    **{f"{what} once more than agreed from one address": partial(_flood, *how) for what, how in _KINDS.items()},
-    "logs in once more than agreed, and names another address each time": _forge,
-    "guesses the password from five addresses, and then has the right one": _lock,
+    **{
+        f"{what} once more than the limit allows from one network address": partial(_flood, *how)
+        for what, how in _KINDS.items()
+    },
+    "logs in once more than the limit allows, with a forged network address each time": _forge,
+    "tries a wrong password from five network addresses, and then the right password": _lock,
 }

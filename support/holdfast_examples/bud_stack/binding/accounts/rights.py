@@ -116,8 +116,8 @@ def _rise_later(system: BudStack) -> None:
 
 
 VISITOR = {
-    "signs up as an administrator, and tries what only administrators may do": _rise_at_sign_up,
-    "signs up, calls himself an administrator, and tries what only administrators may do": _rise_later,
+    "asks for the administrator role when signing up, and tries what only administrators may do": _rise_at_sign_up,
+    "signs up and then asks for the administrator role, and tries what only administrators may do": _rise_later,
 }
 
 

@@ -25,6 +25,7 @@ from holdfast_examples.bud_stack.binding.platform import (
     platform_of,
 )
 from holdfast_examples.bud_stack.binding.reasons import NO_SESSION
+from holdfast_examples.common.binding.former_cells import reworded
 
 Session = Mapping[str, Any]  # as a log-in tells it
 
@@ -63,18 +64,27 @@ def former(system: BudStack) -> Person:
     return who
 
 
+# Table cell of release 15a9604 -> today's.
+_FORMERLY = {
+    "a customer who wants to be an administrator": "a customer's account at the administrators' log-in",
+    "one that somebody else has signed": "a forged signature",
+    "one that nobody has signed": "no signature",
+    "one whose end was changed": "an altered expiry time",
+}
 _LOG_INS: Mapping[str, Callable[[BudStack], Call]] = {
     "a wrong password": lambda system: system.logging_in(system.customer, password=new_password()),
     "an unknown address": lambda system: system.logging_in(system.visitor()),
     "a deleted account": lambda system: system.logging_in(former(system)),
-    "a customer who wants to be an administrator": lambda system: system.logging_in(system.customer, user_type="admin"),
+    "a customer's account at the administrators' log-in": lambda system: system.logging_in(
+        system.customer, user_type="admin"
+    ),
 }
 
 
 def log_in_wrongly(world: World, table: Any) -> Attempt:
     """Once for each mistake of the table."""
     system = platform_of(world)
-    calls = {name: _LOG_INS[name](system) for name in mistakes_of(table, _LOG_INS)}
+    calls = {name: _LOG_INS[name](system) for name in mistakes_of(reworded(table, _FORMERLY), _LOG_INS)}
     changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
     checks.allow(world, checks.CORRECTED, lambda: not_accepted([system.ask(system.logging_in(system.customer))]))
     return attempted(world, "A wrong log-in", [Tried(*one) for one in zip(calls, answers, strict=True)], changes)
@@ -88,9 +98,9 @@ def _forged(forge: Callable[[str, str, datetime], str]) -> Callable[[BudStack, s
 _FALSE: Mapping[str, Callable[[BudStack, str], str]] = {
     "nothing at all": lambda _, __: "",
     "random text": lambda _, __: secrets.token_urlsafe(48),  # bytes: long enough to be taken for one
-    "one that somebody else has signed": _forged(jwt.signed_elsewhere),
-    "one that nobody has signed": _forged(jwt.unsigned),
-    "one whose end was changed": _forged(jwt.altered),
+    "a forged signature": _forged(jwt.signed_elsewhere),
+    "no signature": _forged(jwt.unsigned),
+    "an altered expiry time": _forged(jwt.altered),
 }
 
 
@@ -98,7 +108,7 @@ def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str
     system = platform_of(world)
     genuine, tried = system.log_in(system.customer)[kind], list[Tried]()
     changes = stored.watch(system)
-    for name in mistakes_of(table, _FALSE):
+    for name in mistakes_of(reworded(table, _FORMERLY), _FALSE):
         false = _FALSE[name](system, genuine)
         tried += [Tried(name, one, f"{NOT_ISSUED}: {name}") for one in system.ask_all(calls(system, false), 1)]
     checks.allow(world, checks.GENUINE, lambda: not_accepted(system.ask_all(calls(system, genuine), 1)))

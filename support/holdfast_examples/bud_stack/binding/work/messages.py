@@ -98,9 +98,9 @@ def _unreadable(system: BudStack) -> None:
 
 
 MESSAGES: Mapping[str, Callable[[BudStack], None]] = {
-    "every earlier message again, the newest first": _deliver(_earlier),
-    "a late message of success": _deliver(lambda _, work: [ending(work.id, progress.COMPLETED)]),
-    "every earlier message again, and a late one of failure": _deliver(
+    "all earlier progress messages again, the newest first": _deliver(_earlier),
+    "a late message that the work has succeeded": _deliver(lambda _, work: [ending(work.id, progress.COMPLETED)]),
+    "all earlier progress messages again, and then a message that the work has failed": _deliver(
         lambda system, work: [*_earlier(system, work), ending(work.id, progress.FAILED)]
     ),
     "two unreadable messages": _unreadable,

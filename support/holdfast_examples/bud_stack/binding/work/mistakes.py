@@ -16,6 +16,7 @@ from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_
 from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress, targets, troubles
 from holdfast_examples.bud_stack.binding.work.forms import Work
+from holdfast_examples.common.binding.former_cells import reworded
 
 ACCEPTED = "invalid input was accepted"
 Mistake = tuple[Callable[[BudStack, Work], Call], str]  # the step that has it, and what its refusal must name
@@ -41,16 +42,27 @@ _OF_MODELS: Mapping[str, Mistake] = {
     "a name with a slash": _wish("endpoint_name", name="one/two"),
     "a name of 101 characters": _wish("endpoint_name", name="a" * 101),
     "no users": _wish("concurrent_requests", users=0),
-    "answers that are too long": _wish("avg_sequence_length", avg_sequence_length=200_001),
-    "questions of a negative length": _wish("avg_context_length", avg_context_length=-1),
-    "a first word after more than a minute": _wish("ttft", ttft=[1, 60_001]),
-    "more than 1000 words a second": _wish("per_session_tokens_per_sec", per_session_tokens_per_sec=[0, 1001]),
-    "an answer after more than ten minutes": _wish("e2e_latency", e2e_latency=[0, 601]),
-    "a cluster that is away": (_cluster_away, "cluster_unavailable"),
+    "an expected answer length over the limit": _wish("avg_sequence_length", avg_sequence_length=200_001),
+    "an expected question length below zero": _wish("avg_context_length", avg_context_length=-1),
+    "a speed target of over a minute until the first word": _wish("ttft", ttft=[1, 60_001]),
+    "a speed target of over 1000 words a second": _wish(
+        "per_session_tokens_per_sec", per_session_tokens_per_sec=[0, 1001]
+    ),
+    "a speed target of over ten minutes for a whole answer": _wish("e2e_latency", e2e_latency=[0, 601]),
+    "a cluster that is not available": (_cluster_away, "cluster_unavailable"),
     "a step that the form does not have": (
         lambda system, work: system.by(system.operator, forms.DEPLOYING, forms.step(work, 7)),  # it has six
         "step_number",
     ),
+}
+# Table cell of release 15a9604 -> today's.
+_FORMERLY = {
+    "answers that are too long": "an expected answer length over the limit",
+    "questions of a negative length": "an expected question length below zero",
+    "a first word after more than a minute": "a speed target of over a minute until the first word",
+    "more than 1000 words a second": "a speed target of over 1000 words a second",
+    "an answer after more than ten minutes": "a speed target of over ten minutes for a whole answer",
+    "a cluster that is away": "a cluster that is not available",
 }
 
 
@@ -77,7 +89,7 @@ _OF_CLUSTERS: Mapping[str, Mistake] = {
 
 
 def _try(system: BudStack, work: Work, known: Mapping[str, Mistake], table: Any, good: Call) -> Attempt:
-    calls = {name: known[name][0](system, work) for name in mistakes_of(table, known)}
+    calls = {name: known[name][0](system, work) for name in mistakes_of(reworded(table, _FORMERLY), known)}
     changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
     tried = [
         Mistaken(name, answer, f"{ACCEPTED}: {name}", known[name][1])

@@ -88,7 +88,7 @@ MODELS: Mapping[str, Order] = {
     "a model that never gets ready": _models("bud/echo-never-ready"),
     "a model that only answers with errors": _models("bud/echo-mute"),
     "five models at the same moment": _models(users=[1] * 5),
-    "a slow model for one user, and the same for two": _models(SLOW, [1, 2]),
+    "a slow model twice, for one user and for two users": _models(SLOW, [1, 2]),
 }
 OTHERS: Mapping[str, Order] = {
     "a cloud model": lambda system: [forms.for_cloud_model(system)],

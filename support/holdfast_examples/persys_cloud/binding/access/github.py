@@ -20,6 +20,7 @@ from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.refusals import Attempt, mistakes_of
 from holdfast.scenario.world import World
 from holdfast.web.secrets_in_logs import all_secrets
+from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
@@ -169,17 +170,24 @@ def _expired(world: World, good: Mapping[str, str]) -> Mapping[str, str]:
 
 # Mistake -> how it is made in what a person brings back, and the reason for which it is refused.
 _RETURNS: Mapping[str, tuple[Callable[[World, Mapping[str, str]], Mapping[str, str]], str]] = {
-    "an unknown state": (lambda _, good: {**good, "state": secrets.token_urlsafe(32)}, "bad_state"),  # bytes
-    "no state": (lambda _, good: {"code": good["code"]}, "bad_state"),
-    "a state that was used": (lambda world, good: _used(cloud_of(world), good), "bad_state"),
-    "a state that has expired": (_expired, "bad_state"),
+    "an unknown ticket": (lambda _, good: {**good, "state": secrets.token_urlsafe(32)}, "bad_state"),  # bytes
+    "no ticket": (lambda _, good: {"code": good["code"]}, "bad_state"),
+    "a ticket that was used before": (lambda world, good: _used(cloud_of(world), good), "bad_state"),
+    "an expired ticket": (_expired, "bad_state"),
     "a wrong code": (lambda _, good: {**good, "code": secrets.token_hex(10)}, "bad_code"),  # as long as GitHub's
+}
+# Table cell of release 15a9604 -> today's.
+_FORMERLY = {
+    "a state that has expired": "an expired ticket",
+    "an unknown state": "an unknown ticket",
+    "no state": "no ticket",
+    "a state that was used": "a ticket that was used before",
 }
 
 
 def come_back_wrongly(world: World, table: Any) -> Attempt:
     """Each mistake in a return from GitHub that is good without it; then a good one."""
-    cloud, names = cloud_of(world), mistakes_of(table, _RETURNS)
+    cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _RETURNS)
     requests = [_back(cloud, _RETURNS[name][0](world, _to_github(cloud)[0])) for name in names]
 
     def tokens_made(answers: Sequence[Answer]) -> list[str]:

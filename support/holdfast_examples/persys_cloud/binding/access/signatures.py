@@ -19,6 +19,7 @@ from holdfast.scenario.incident import wait_until
 from holdfast.scenario.refusals import Attempt, mistakes_of
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, TurnedDown, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
@@ -118,17 +119,24 @@ def _carried_out(cloud: PersysCloud, messages: Sequence[Message]) -> Callable[[]
 _FORGERIES: Mapping[str, tuple[Callable[[Message], Request], str]] = {
     "no signature": (lambda one: one.way.to("POST", one.path, one.body), "auth_missing"),
     "a wrong key": (lambda one: one.signed(key=secrets.token_bytes(len(one.key))), "auth_signature"),
-    "the signature of another content": (lambda one: one.signed(body=f"{one.body} "), "auth_signature"),
-    "the signature of another page": (lambda one: one.signed(path="/compose/run"), "auth_signature"),
-    "the signature of another method": (lambda one: one.signed(method="GET"), "auth_signature"),
-    "the signature for another addressee": (lambda one: one.signed(addressee="another"), "auth_signature"),
+    "a signature made for other content": (lambda one: one.signed(body=f"{one.body} "), "auth_signature"),
+    "a signature made for another address": (lambda one: one.signed(path="/compose/run"), "auth_signature"),
+    "a signature made for reading, not for sending": (lambda one: one.signed(method="GET"), "auth_signature"),
+    "a signature made for another receiver": (lambda one: one.signed(addressee="another"), "auth_signature"),
     "the name of another server": (lambda one: one.signed(sender=f"{one.sender}-x"), "auth_sender"),
+}
+# Table cell of release 15a9604 -> today's.
+_FORMERLY = {
+    "the signature of another content": "a signature made for other content",
+    "the signature of another page": "a signature made for another address",
+    "the signature of another method": "a signature made for reading, not for sending",
+    "the signature for another addressee": "a signature made for another receiver",
 }
 
 
 def _forge(what: str, part: str, make: Callable[[PersysCloud], Message]) -> Callable[[World, Any], Attempt]:
     def send(world: World, table: Any) -> Attempt:
-        cloud, names = cloud_of(world), mistakes_of(table, _FORGERIES)
+        cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _FORGERIES)
         right, *wrong = (make(cloud) for _ in range(len(names) + 1))
         return attempt(
             world,
@@ -275,9 +283,9 @@ def demand_valid(world: World) -> None:
 
 
 FORGED: Mapping[str, Callable[[World, Any], Attempt]] = {
-    "somebody sends one command to an agent": _forge("A command", AGENT, _command),
-    "somebody sends one registration to a scheduler": _forge("A registration", SCHEDULER, _registration),
-    "somebody sends one heartbeat to a scheduler": _forge("A heartbeat", SCHEDULER, _heartbeat),
+    "a caller sends one command to an agent": _forge("A command", AGENT, _command),
+    "a caller sends one registration to a scheduler": _forge("A registration", SCHEDULER, _registration),
+    "a caller sends one heartbeat to a scheduler": _forge("A heartbeat", SCHEDULER, _heartbeat),
 }
 SENT: Mapping[str, Callable[[World], Attempt]] = {
     "a command that was obeyed before": repeat_command,

@@ -94,5 +94,5 @@ def _use(cloud: PersysCloud) -> Traffic:
 
 DOING: Mapping[str, Callable[[PersysCloud], Traffic]] = {
     "ordering workloads": _order,
-    "using the cloud on new, kept and slow connections": _use,
+    "reading and ordering workloads, some over long-lived or slow connections": _use,
 }

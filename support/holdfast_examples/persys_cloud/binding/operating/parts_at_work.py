@@ -103,7 +103,10 @@ class Readiness:
 
 
 # Whom a sentence speaks of -> the part, and the word for what it lacks.
-UNABLE: Mapping[str, tuple[str, str]] = {"the new scheduler": (SCHEDULER, "database"), "its agent": (AGENT, "engine")}
+UNABLE: Mapping[str, tuple[str, str]] = {
+    "the new scheduler": (SCHEDULER, "database"),
+    "the agent of this server": (AGENT, "engine"),
+}
 
 
 def look(world: World, part: str) -> Readiness:

@@ -188,6 +188,6 @@ ERRANDS: Mapping[str, Callable[[World], object]] = {
     "orders the same port and the same share of the server again": order_again,
     "sends one order ten times at once to all schedulers, and again later": send_to_every_scheduler,
     "sends one order ten times, one after the other": send_one_after_the_other,
-    "orders something else under the same id": _other_content,
+    "sends a different order with the same id": _other_content,
     "tries to see, start and remove workloads that are not there": _unknown_workload,
 }

@@ -1,0 +1,66 @@
+"""Each table of mistakes, of today and of 15a9604, is understood by its binding; a dry run does not read tables."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.feature_files import read
+from holdfast.base.waiting import Unknown
+from holdfast.runner import vocabulary
+from holdfast.scenario.refusals import mistakes_of
+from support.tests.releases.frozen import CHECKOUT
+
+SYSTEMS = ("svetu", "persys-cloud", "bud-stack", "hello-dd")
+ENDING = " for each of these mistakes:"
+
+
+class Understood(Exception):
+    """Ends a step once it has resolved its table, before it needs a cluster."""
+
+
+def tables(home: Path, system: str) -> Iterator[tuple[Callable[..., object], Any]]:
+    trials = vocabulary.words_by_owner(vocabulary.scope_of([system]))[system]["Trial"]
+    for file in sorted((home / "features" / system).rglob("*.feature")):
+        steps = (step for scenario in read(file).walk_scenarios() for step in scenario.all_steps)
+        yield from ((trials[one.name.removesuffix(ENDING)], one.table) for one in steps if one.name.endswith(ENDING))
+
+
+def resolve(trial: Callable[..., object], table: Any) -> list[str]:
+    """The mistakes that the real binding would make for this table."""
+    found: list[str] = []
+
+    def stop(*arguments: Any) -> None:
+        found.extend(mistakes_of(*arguments))
+        raise Understood
+
+    module = import_module(trial.__module__)
+    with pytest.MonkeyPatch.context() as patch, suppress(Understood):
+        patch.setattr(module, "mistakes_of", stop)
+        for name in {"platform_of", "cloud_of", "market_of", "store_of", "forms", "orders", "stored"} & {*vars(module)}:
+            patch.setattr(module, name, MagicMock())
+        trial(MagicMock(), table)
+    return found
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("released", [False, True], ids=["today", "15a9604"])
+def test_every_cell_names_a_mistake_of_its_own(old: Path, system: str, *, released: bool) -> None:
+    found = list(tables(old if released else CHECKOUT, system))
+    assert found
+    for trial, table in found:
+        assert len(set(resolve(trial, table))) == len(table.rows), table.rows
+
+
+@pytest.mark.parametrize("table", [None, [], [{"mistake": "a typo"}]])
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_a_missing_table_and_an_unknown_cell_are_refused(system: str, table: Any) -> None:
+    for trial, _ in tables(CHECKOUT, system):
+        with pytest.raises(Unknown, match="needs a table of mistakes; known are"):
+            resolve(trial, table)
