@@ -117,6 +117,7 @@ _OF_PEOPLE = {
         checks.Withdrawn("It", lambda: [_CLOSED, _OK], 0.0, "on"),
         _ANY,
     ),
+    "refusal of several requests": thing(Asked("It", [_CLOSED, _CLOSED]), Asked("It", [_CLOSED, _OK]), _ANY),
     "likeness of refusals": thing(
         Asked("It", [_CLOSED, _CLOSED]), Asked("It", [_CLOSED, refusal(401, "session_ended", "User not found.")])
     ),

@@ -327,3 +327,13 @@ Feature: Sentences about the platform for models can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The refusal of several requests
+    Given a shop whose "refusal of several requests" is "<state>"
+    Then each of these requests is refused because nobody is logged in
+    And the last request is refused because nobody is logged in
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
