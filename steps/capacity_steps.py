@@ -10,8 +10,8 @@ from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
 
 
-@given("the application runs with as few instances as agreed", disruptive=True)
-@given("the website runs with as few instances as agreed", disruptive=True)
+@given("the application runs with as few instances as agreed")
+@given("the website runs with as few instances as agreed")
 def application_has_smallest_size(context: BehaveContext) -> None:
     """That is enough for quiet times; all of them are ready, and customers for a rush stand by."""
     load_peak.prepare(context.world)

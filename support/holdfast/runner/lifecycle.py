@@ -130,7 +130,7 @@ def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
     first = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
     # Worker and number: two scenarios of one promise, also at the same time, never share a name.
     name = f"{first}w{suite.settings.worker}n{next(_NUMBERS)}"
-    world = World(suite, name, subject, changes_before=len(suite.cluster.mutations))
+    world = World(suite, name, subject, changes_before=len(suite.cluster.mutations), tags=frozenset(tags))
     world.installation = installation_for(world)
     expect_red(known_defects(suite.profile, tags, datetime.now(UTC).date()))
     world.contradiction = contradiction(lambda: _set_up(world))

@@ -28,7 +28,6 @@ from holdfast.runner.reading import mistakes, selection
 from holdfast.runner.reading.spelling import respell
 from holdfast.runner.rerun import leave_out
 from holdfast.runner.scenario_checks import (
-    impossible_faults,
     refuse_foreign_parts,
     refuse_hidden_harm,
     unknown_sentences,
@@ -134,8 +133,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def _try_out(self) -> bool:
         """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
-        if "about" not in self.config.userdata:  # `holdfast steps` must still list what is possible
-            mistakes.refuse(impossible_faults(filter(_is_due, self._chosen()), the_step_registry))
         summaries = [one for one in self.config.reporters if isinstance(one, SummaryReporter)]
         self.config.reporters[:] = [one for one in self.config.reporters if one not in summaries]
         failed = bool(super().run_model())

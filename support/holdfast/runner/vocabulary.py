@@ -95,21 +95,21 @@ _STATE = _State()
 NAMES = {"its public name": "", "an unknown name": "nobody.invalid"}
 
 
-def readable(names: Iterable[str]) -> list[Profile]:
+def readable(names: Iterable[str]) -> dict[str, Profile]:
     """Those of these profiles that load; the run refuses the others with their mistakes when it needs them."""
-    found = []
-    for name in dict.fromkeys(names):
+    found = {}
+    for name in names:
         with suppress(Refusal):
-            found.append(load_profile(name))
+            found[name] = load_profile(name)
     return found
 
 
 def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
     """What these folders of features and these profiles name, with the shipped profile of each such system."""
-    profiles = readable(chosen)
+    profiles = readable(chosen).values()
     systems = systems_in([*(folder for profile in profiles for folder in profile.promises), *folders])
     shipped = readable(one.name for one in systems if one.name in known_profiles())
-    return Scope([*shipped, *profiles], systems, CALLED.values())
+    return Scope([*shipped.values(), *profiles], systems, CALLED.values())
 
 
 def _named(system: str = "") -> Scope:

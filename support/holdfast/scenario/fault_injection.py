@@ -133,11 +133,15 @@ def _calm_after(fault: Fault, usual: float) -> float:
 def injector(world: World) -> Injector:
     """The scenario's own, made before the first fault, when all is at rest; it remembers restarts, sizes, settings.
 
-    Raises Refusal where nothing may be broken now, and Broken when by its settings it never may.
+    Raises Refusal without a harm tag or where nothing may be broken now, and Broken when by its settings it never may.
     """
     try:
         return world.things.get(Injector)
     except Unknown:
+        if world.tags is not None and not world.tags & {"disruptive", "destructive"}:
+            sentence = "This step injects a fault, and its scenario has no tag that says so. Nothing was broken."
+            remedy = "Write @disruptive above the scenario, and declare the step with disruptive=True."
+            raise Refusal(sentence, remedy, ExitCode.USAGE) from None
         system, runner = world.installation, world.suite.faults().runner
         refuse_cordoned(system)
         _await_departures(world)

@@ -74,6 +74,7 @@ class World:
     scenario: str  # short name in everything that the scenario creates, such as js205
     subject: str = ""  # the entry of the profile that it speaks of; empty: the whole platform
     changes_before: int = 0  # changes that the suite had made in the cluster when the scenario began
+    tags: frozenset[str] | None = None  # of the scenario; None for a world that belongs to none
     things: Things = field(default_factory=Things)
     clean_ups: CleanUps = field(default_factory=CleanUps)
     remarks: list[str] = field(default_factory=list)

@@ -23,9 +23,9 @@ from holdfast.observer.attempts import Lateness
 from holdfast.observer.downtime import Downtime
 from holdfast.observer.verdicts import NEEDED, Evidence, judge
 from holdfast.profiles import load_profile, reference
-from holdfast.runner.lint import check_features
 from holdfast.runner.tags import refuse_unknown_tags
 from holdfast.scenario.incident import BACK
+from support.tests.lint import check_features
 
 ROOT = project_dir()
 FIRST, MAP, KEYS, MACHINERY = (

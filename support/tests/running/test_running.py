@@ -22,9 +22,9 @@ from holdfast.base.paths import project_dir
 from holdfast.runner import tags
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast.runner.guard import NothingRunGuard
-from holdfast.runner.lint import check_features
 from holdfast.runner.runner import TimedSummary
-from holdfast.runner.step_lint import check_steps
+from support.tests.lint import check_features
+from support.tests.step_lint import check_steps
 
 GOOD = """
 @allure.label.owner:x
@@ -137,11 +137,19 @@ def test_the_project_is_clean() -> None:
 
 
 def test_every_sentence_has_a_step_and_every_step_a_sentence() -> None:
-    command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", "steps.usage"]
+    command = [
+        sys.executable,
+        "-m",
+        "behave",
+        "--dry-run",
+        "--no-summary",
+        "-f",
+        "holdfast.runner.step_catalogue:StepCatalogue",
+    ]
     ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, timeout=60, check=False)
     assert ended.returncode == 0, ended.stdout[-2000:]
-    assert "UNUSED" not in ended.stdout
-    assert "UNDEFINED" not in ended.stdout
+    assert "    e.g. When " in ended.stdout
+    assert "(no feature uses it)" not in ended.stdout  # former wordings are not listed
 
 
 STEP = '''

@@ -6,7 +6,6 @@ import os
 import subprocess
 import sys
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -19,7 +18,9 @@ from holdfast.base import feature_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.runner import runner
-from holdfast.runner.scenario_checks import refuse_foreign_parts, refuse_hidden_harm, unknown_sentences
+from holdfast.runner.scenario_checks import refuse_hidden_harm, unknown_sentences
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.world import World
 
 TEXT = """
 Feature: One
@@ -91,56 +92,25 @@ def test_a_misspelt_tag_ends_every_run(
 
 
 @pytest.mark.parametrize(
-    ("tag", "file", "refused"),
-    [
-        ("@JS-503", "failure_steps.py", True),
-        ("@disruptive", "failure_steps.py", False),
-        ("@destructive", "failure_steps.py", False),
-        ("@JS-503", "lookup_steps.py", False),
-    ],
+    ("tag", "declared", "refused"),
+    [("@JS-503", True, True), ("@disruptive", True, False), ("@destructive", True, False), ("@JS-503", False, False)],
 )
-def test_a_scenario_that_breaks_something_needs_a_tag_that_says_so(tag: str, file: str, refused: bool) -> None:
+def test_a_scenario_that_breaks_something_needs_a_tag_that_says_so(tag: str, declared: bool, refused: bool) -> None:
     feature = parse_feature(TEXT.replace("  Scenario", f"  {tag}\n  Scenario"), filename="my.feature")
-    definition = SimpleNamespace(location=SimpleNamespace(filename=f"steps/{file}"))
-    registry: Any = SimpleNamespace(find_step_definition=lambda _: definition)
-    config = Configuration([], load_config=False)
+    registry, config = known(), Configuration([], load_config=False)
+    registry.steps["when"][0].func.disruptive = declared
     if refused:
-        with pytest.raises(Refusal, match=r"my\.feature:5: .* no tag that says so"):
+        with pytest.raises(Refusal, match=r"my\.feature:6: .* no tag that says so"):
             refuse_hidden_harm([feature], config, registry)
     else:
         refuse_hidden_harm([feature], config, registry)
 
 
-@pytest.mark.parametrize(
-    ("folder", "part", "refused"),
-    [
-        ("jewelry-shop", "stock service", True),
-        ("jewelry-shop", "cache watcher", False),
-        ("hello-dd", "cache watcher", True),
-        ("hello-dd", "database", False),
-        ("nobody", "stock service", False),
-    ],
-)
-def test_a_sentence_about_a_part_that_only_others_have_is_refused(folder: str, part: str, refused: bool) -> None:
-    text = TEXT.replace("the database crashes", f"the {part} crashes")
-    feature, config = (
-        parse_feature(text, filename=f"features/{folder}/my.feature"),
-        Configuration([], load_config=False),
-    )
-    if refused:
-        with pytest.raises(Refusal, match=rf"speaks of the {part}, which {folder} does not have"):
-            refuse_foreign_parts([feature], config, known())
-    else:
-        refuse_foreign_parts([feature], config, known())
-
-
-def test_what_somebody_calls_a_part_of_their_own_is_an_ordinary_word_for_others(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setenv("HOLDFAST_PROFILE", "patroni")  # its database is called orders
-    text = TEXT.replace("the database crashes", "the database crashes\n    Given customers are looking up their orders")
-    feature = parse_feature(text, filename="features/hello-dd/my.feature")
-    refuse_foreign_parts([feature], Configuration([], load_config=False), known())
+def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:
+    nothing: Any = None
+    with pytest.raises(Refusal, match="no tag that says so") as refused:
+        injector(World(nothing, "js503", tags=frozenset({"JS-503"})))
+    assert refused.value.exit_code == ExitCode.USAGE
 
 
 def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path) -> None:
@@ -151,7 +121,8 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=False)
     assert ended.returncode == ExitCode.USAGE, ended.stdout + ended.stderr
     first, second = ended.stderr.splitlines()
-    assert f"my.feature:4: no step can make sure that {faults[0]}; possible is that it is killed without" in first
+    assert f'my.feature:4: "{faults[0]}" cannot be done: ' in first
+    assert "is killed without warning" in first
     assert "my.feature:7: " in second
     listing = ["--format", "holdfast.runner.step_catalogue:StepCatalogue", "-D", "about="]
     listed = subprocess.run([*command, *listing], cwd=project_dir(), capture_output=True, text=True, check=False)

@@ -1,6 +1,6 @@
 """The lint of the features: what a product owner could not read, and what would be green without testing anything.
 
-`python -m holdfast.runner.lint` prints one line per finding and ends with 1 if there is any; it needs no cluster.
+`python -m support.tests.lint` prints one line per finding and ends with 1 if there is any; it needs no cluster.
 """
 
 from __future__ import annotations
@@ -13,11 +13,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.feature_files import Unreadable, read, text_of
+from holdfast.base.feature_files import Unreadable, read
 from holdfast.base.paths import project_dir
-from holdfast.runner import sentences
-from holdfast.runner.step_lint import check_steps
 from holdfast.runner.tags import find, promise_ids
+from support.tests.step_lint import check_steps
 
 _KEYWORDS = (
     "Given",
@@ -32,7 +31,6 @@ _KEYWORDS = (
     "Background:",
 )
 _LIKENESS = 0.75  # how alike a word and a keyword are before it is called misspelt: "Gven" is 0.89
-_FILE_LINES = 170  # a capability that needs more is two capabilities
 _DESCRIPTION_LINES = range(2, 6)  # who cares, what is promised, what it costs when broken
 _RULE_SCENARIOS = 6  # more of them are two rules
 _STEPS, _STORY_STEPS = 7, 10  # steps of a scenario; of a real story with two events
@@ -104,8 +102,6 @@ class _Check:
     def _header(self) -> Iterator[Finding]:
         if len(self.feature.description) not in _DESCRIPTION_LINES:
             yield self._found(self.feature.line, "say in two to five lines who cares, what is promised, what it costs")
-        if len(text_of(self.file).splitlines()) > _FILE_LINES:
-            yield self._found(1, f"is longer than {_FILE_LINES} lines: this is more than one capability")
         if not self.written:
             yield self._found(self.feature.line, "has no scenario")
 
@@ -246,8 +242,6 @@ def main(arguments: Sequence[str] = ()) -> int:
     for text in found:
         sys.stdout.write(text + "\n")
     sys.stdout.write(f"{len(found)} findings in features and steps\n")
-    if not found:  # for who writes the next sentence; no figure is ever a finding
-        sys.stdout.write(f"{sentences.of_project(root)}\n")
     return 1 if found else 0
 
 

@@ -1,0 +1,131 @@
+"""Finds steps that make no sense for their subject: of another system, about a missing part, with a wrong verb."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from behave.step_registry import StepRegistry, registry
+
+from holdfast.base.paths import is_own
+from holdfast.checks.victims import Victim
+from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
+from holdfast.profiles.promised import whole_words
+from holdfast.profiles.subject import CALLED, about
+from holdfast.profiles.systems import SYSTEMS, systems_in
+from holdfast.report.labels import system_of
+from holdfast.runner import vocabulary
+from holdfast.runner.vocabulary import Scope
+
+_PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
+
+
+def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
+    """A line with the reason and the remedy for each such step of these scenarios."""
+    subjects = cache(_subjects)
+    steps = [(step, subjects(_folder(one.feature))) for one in scenarios for step in one.all_steps]
+    definitions = [(step, of, known.find_step_definition(step)) for step, of in steps if of]
+    check = _Check(vocabulary.registered())
+    found = [line for step, of, definition in definitions if definition for line in check.lines(step, definition, of)]
+    if undefined := [(step, of) for step, of, definition in definitions if not definition]:
+        with vocabulary.everything():  # they may be those of a system that is not in play
+            check = _Check(vocabulary.registered())
+            for step, of in undefined:
+                if definition := registry.find_step_definition(step):
+                    found += check.lines(step, definition, of)
+    return found
+
+
+class _Subject:
+    """What a feature speaks of. Without a profile only its systems are known; None stands for any."""
+
+    def __init__(self, title: str, systems: Sequence[str] | None, profile: Profile | None) -> None:
+        self.title, self.systems, self.profile = title, systems, profile
+        scope = Scope([profile], ()) if profile else replace(vocabulary.registered(), systems=())
+        self.words = vocabulary.words_by_owner(scope)[""]
+
+    def lacks(self, sentence: str) -> str:
+        """The kind of store or the website that a general step names, if the profile has none of those named."""
+        if not (profile := self.profile):
+            return ""
+        has = {noun: getattr(profile, section) or noun in profile.entries for section, noun in CALLED.items()}
+        has |= dict.fromkeys(("website", "application"), profile.web or profile.workloads)
+        named = [noun for noun in has if whole_words([noun]).search(sentence)]
+        missing = [noun for noun in named if not has[noun]]
+        either = any(f"{one} and {other}" in sentence for one in named for other in named)  # "every database and cache"
+        return missing[0] if missing and not (either and missing != named) else ""
+
+
+def _folder(feature: Any) -> str:
+    """The folder that says whom a feature is about; empty for a team's feature about the run's profiles."""
+    folder = system_of(str(feature.filename))
+    return folder if folder in SYSTEMS or folder in GENERAL or not is_own(feature.filename) else ""
+
+
+def _subjects(folder: str) -> list[_Subject]:
+    chosen = vocabulary.readable(profile_names())
+    profiles = {name: profile for name, profile in chosen.items() if not folder or folder in profile.promises}
+    if folder in SYSTEMS and folder not in (one.name for one in vocabulary.registered().systems):
+        return []  # no profile of the run promises it, so it is skipped
+    if not profiles and folder in known_profiles():
+        profiles = vocabulary.readable([folder])
+    found = []
+    for name, profile in profiles.items():
+        title = f"the profile {Path(name).name}"
+        if folder in GENERAL:
+            found += [_Subject(f"{entry} of {title}", (), about(profile, entry)) for entry in getattr(profile, folder)]
+        else:
+            found.append(_Subject(title, [one.name for one in systems_in(profile.promises)], profile))
+    systems = [folder] if folder in SYSTEMS else () if folder in GENERAL else None
+    return found or [_Subject(f"a feature of {folder}", systems, None)]
+
+
+class _Check:
+    """Who owns the steps and words of a scope."""
+
+    def __init__(self, scope: Scope) -> None:
+        self._words = vocabulary.words_by_owner(scope)
+        self._general = {file.name for file in vocabulary.step_files()}
+        self._files = {one.name: {file.resolve() for file in vocabulary.step_files(one)} for one in scope.systems}
+
+    def lines(self, step: Any, definition: Any, subjects: Sequence[_Subject]) -> Iterator[str]:
+        """One for each subject that the step does not fit."""
+        for subject in subjects:
+            if why := self._why(step, definition, subject):
+                yield f'{step.location}: "{step.name}" {why}'
+
+    def _why(self, step: Any, definition: Any, subject: _Subject) -> str:
+        file, types = Path(definition.location.filename).resolve(), dict(_PARAMETER.findall(definition.pattern))
+        owners = [name for name, files in self._files.items() if file in files]
+        possible = [name for name in self._files if subject.systems is None or name in subject.systems]
+        remedy = f"`holdfast steps {next(iter(subject.systems or owners), 'WORD')}` lists what fits."
+        if owners and not (possible := [name for name in possible if name in owners]):
+            return f"is a step of {' and '.join(owners)}, not of {subject.title}. {remedy}"
+        is_general = not owners and file.name in self._general
+        vocabulary.prefer(systems_in(possible))
+        arguments = definition.match(step.name).arguments or ()
+        for argument in arguments:
+            kind, word = types.get(argument.name, ""), argument.original
+            having = [name for name, lists in self._words.items() if word in lists.get(kind, ())]
+            if fitting := [name for name in possible if name in having]:
+                possible, is_general = (possible, is_general) if "" in having else (fitting, False)
+            elif "" in having and word not in subject.words.get(kind, ()):
+                return f'speaks of "{word}", which {subject.title} does not have. {_parts(subject)}'
+            elif having and "" not in having:
+                home = " and ".join(possible) if subject.systems is None else subject.title
+                return f'has "{word}", which are words of {" and ".join(having)}, not of {home}. {remedy}'
+        told = {one.name: one.value for one in arguments}
+        victim = told.get("victim")
+        if isinstance(victim, Victim) and (why := victim.impossible(told.get("loss", ""), told.get("trouble", ""))):
+            return f"cannot be done: {why}."
+        if is_general and (noun := subject.lacks(step.name)):
+            return f"speaks of the {noun}, which {subject.title} does not have. {_parts(subject)}"
+        return ""
+
+
+def _parts(subject: _Subject) -> str:
+    return f"Name one of its parts ({', '.join(subject.words['Part'])}), or add what is missing to the profile."

@@ -1,0 +1,155 @@
+"""The seam for systems: what is imported, whose words are meant, and which steps fit a subject."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.paths import shipped_dir
+
+# Loads the steps as the runner does, and prints why a feature's steps do not fit; else what they would receive.
+CHECK = """
+import sys
+from pathlib import Path
+from behave.step_registry import registry
+from holdfast.base.feature_files import read
+from holdfast.runner import vocabulary
+from holdfast.runner.misfits import misfits
+
+vocabulary.load(sys.argv[1:])
+print("imported", sorted({name.split(".")[1] for name in sys.modules if name.startswith("holdfast_examples.")}))
+print(*misfits([one for file in sys.argv[1:] for one in read(Path(file)).walk_scenarios()], registry), sep="\\n")
+"""
+BAKERY = """
+from pathlib import Path
+from holdfast.profiles.model import Section
+from holdfast.profiles.systems import System
+
+class Own(Section):
+    ovens: int
+
+SYSTEM = System(
+    "bakery",
+    own=Own,
+    words={"Loaf": {"rye": 1}, "Subjects": {"the sidecars": "the bakery's"}},
+    former_words={"Loaf": {"dark bread": "rye"}},
+    steps=[Path(__file__).with_name("bakery_steps.py")],
+    features=Path(__file__).with_name("features"),
+)
+"""
+BAKERY_STEPS = """
+from holdfast.runner.grammar import then
+
+@then("the shelf has {loaf:Loaf}", formerly="there is {loaf:Loaf}")
+def shelf_has(context, loaf):
+    "The loaf is on the shelf."
+    assert loaf == 1
+"""
+
+
+def python(*words: str, profile: str = "", path: Path | None = None) -> subprocess.CompletedProcess[str]:
+    variables = {**os.environ, "HOLDFAST_PROFILE": profile, "PYTHONPATH": str(path or "")}
+    command = [sys.executable, *words]
+    return subprocess.run(command, cwd=shipped_dir(), env=variables, capture_output=True, text=True, check=False)
+
+
+def feature(folder: Path, *steps: str) -> str:
+    folder.mkdir(parents=True, exist_ok=True)
+    scenarios = (f"  @disruptive\n  Scenario: Number {number}\n    {step}\n" for number, step in enumerate(steps))
+    (folder / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
+    return str(folder / "my.feature")
+
+
+@pytest.mark.parametrize(
+    ("folder", "profile", "imported", "steps"),
+    [
+        (
+            "postgres",
+            "patroni",
+            [],
+            {
+                "When the leading database crashes": "",
+                "Then the database is complete again within 30 seconds": "",
+                "Then every database and cache server keeps its data on a disk of its own": "",
+                "When the leading cache server crashes": "speaks of the cache, which orders of the profile patroni",
+                "Then the cache refuses new data within 5 seconds": "speaks of the cache",
+                "When the application is cut off from the database for 9 seconds": "speaks of the application",
+                "When every machine hands over to a copy": "cannot be done",
+                "When an instance of the stock service hangs": 'speaks of "an instance of the stock service"',
+                "When the salesperson parks a basket": "is a step of jewelry-shop",
+                "When the sidecars are looked up": "words of bud-stack",
+            },
+        ),
+        (
+            "checkout",  # a team's own folder
+            "patroni",
+            [],
+            {
+                "When the leading database crashes": "",
+                "Then the orders is complete again within 30 seconds": "",
+                "Given data is being saved in the cache all the time": "speaks of the cache, which the profile patroni",
+                "When the salesperson parks a basket": "is a step of jewelry-shop, not of the profile patroni",
+            },
+        ),
+        (
+            "hello-dd",
+            "",
+            ["common", "hello_dd"],
+            {
+                "When an instance of the stock service hangs": "",
+                "Then the sale costs 12.00": "",
+                "When an instance of the cache watcher hangs": "which the profile hello-dd does not have",
+                "When a background worker hangs": "words of jewelry-shop",
+            },
+        ),
+        (
+            "checkout",
+            "",  # so that any system may be meant, but not two in one sentence
+            None,
+            {
+                "When the salesperson parks a basket": "",
+                "When the operator asks which clusters are fit for stops": "words of persys-cloud, not of bud-stack",
+            },
+        ),
+    ],
+)
+def test_a_step_must_fit_its_subject(
+    tmp_path: Path, folder: str, profile: str, imported: list[str] | None, steps: dict[str, str]
+) -> None:
+    ended = python("-c", CHECK, feature(tmp_path / "features" / folder, *steps), profile=profile)
+    assert ended.returncode == 0, ended.stderr
+    first, *lines = ended.stdout.splitlines()
+    assert imported is None or first == f"imported {imported}"
+    for step, why in steps.items():
+        told = [line for line in lines if f'"{step.partition(" ")[2]}" ' in line]
+        assert [why in line for line in told] == ([True] if why else []), (step, lines)
+
+
+@pytest.fixture
+def bakery(tmp_path: Path) -> Path:
+    """A folder with an installed package that brings a system."""
+    (tmp_path / "bakery.py").write_text(BAKERY)
+    (tmp_path / "bakery_steps.py").write_text(BAKERY_STEPS)
+    (info := tmp_path / "bakery-1.dist-info").mkdir()
+    (info / "METADATA").write_text("Metadata-Version: 2.1\nName: bakery\nVersion: 1\n")
+    (info / "entry_points.txt").write_text("[holdfast.systems]\nbakery = bakery:SYSTEM\n")
+    feature(tmp_path / "features" / "bakery", "Then the shelf has rye", "Then there is dark bread")
+    return tmp_path
+
+
+def test_two_systems_keep_their_meanings_of_one_word(bakery: Path) -> None:
+    program = """
+from behave.matchers import ParseMatcher
+from holdfast.profiles.systems import systems_in
+from holdfast.runner import vocabulary
+vocabulary.register()
+for name in ("bakery", "bud-stack"):
+    vocabulary.prefer(systems_in([name]))
+    print(ParseMatcher.TYPE_REGISTRY["Subjects"]("the sidecars"))
+"""
+    ended = python("-c", program, path=bakery)
+    assert ended.stdout.startswith("the bakery's\n<function look_up"), ended.stderr
