@@ -111,6 +111,8 @@ _MODULES = {
     "running.again": "holdfast.runner.rerun",
     "running.agreed": "holdfast.runner.agreed_limits",
     "running.fence_gate": "holdfast.runner.netpol_preflight",
+    "running.lint": "support.tests.lint",
+    "running.step_lint": "support.tests.step_lint",
     "running.rights": "holdfast.runner.rbac",
     "running.written": "holdfast.runner.scenario_checks",
     "settings": "holdfast.base.settings",
@@ -195,6 +197,37 @@ def _today(old: str) -> str | None:
     return None
 
 
+def is_old(name: str) -> bool:
+    """Whether 15a9604 had this module or package directly below `support`."""
+    return name in _MODULES
+
+
+def _place(module: str, name: str) -> tuple[str, str]:
+    """Today's module and name for a name in an old module. The name may not exist there."""
+    if moved := _MOVED.get(f"{module.partition('.')[2]}:{name}"):
+        home, _, name = moved.partition(":")
+        return home, name
+    home = str(_today(module))
+    return home, name if hasattr(import_module(home), name) else _RENAMED.get(name, name)
+
+
+def import_for(old: str, local: str, attributes: Sequence[str]) -> str:
+    """For `holdfast upgrade`: today's statement that binds `local` to what had this dotted name.
+
+    Empty when there is none, or when one of the attributes that are read from it would then be missing.
+    """
+    module, _, name = old.rpartition(".")
+    if today := _today(old):
+        home, _, name = today.rpartition(".")
+        wanted = [(_place(old, one), (today, one)) for one in attributes]
+        fits = all(now == was and hasattr(import_module(today), now[1]) for now, was in wanted)
+        fits = fits and bool(home) and old.partition(".")[2] not in _MEMBERS
+    elif fits := bool(_today(module)):
+        home, name = _place(module, name)
+        fits = hasattr(import_module(home), name)
+    return f"from {home} import {name}{f' as {local}' if local != name else ''}" if fits else ""
+
+
 class _Aliases(MetaPathFinder, SourceLoader):
     """Each old module is a stand-in that hands out the objects of today's."""
 
@@ -209,20 +242,17 @@ class _Aliases(MetaPathFinder, SourceLoader):
     def exec_module(self, module: ModuleType) -> None:
         # Imported now: `inspect` asks every module for attributes, also in the middle of another import.
         old, today = module.__name__, import_module(str(_today(module.__name__)))
-        short = old.partition(".")[2]
 
         def attribute(name: str) -> Any:
-            if moved := _MOVED.get(f"{short}:{name}"):
-                home, _, name = moved.partition(":")
-                return getattr(import_module(home), name)
             if "__path__" in vars(module) and not name.startswith("__") and _today(f"{old}.{name}"):
                 return import_module(f"{old}.{name}")
             if name == "__all__":
                 return getattr(today, name, [one for one in vars(today) if not one.startswith("_")])
-            return getattr(today, name if hasattr(today, name) else _RENAMED.get(name, name))
+            home, name = _place(old, name)
+            return getattr(import_module(home), name)
 
         vars(module)["__getattr__"] = attribute
-        for owner, was, now in _MEMBERS.get(short, ()):
+        for owner, was, now in _MEMBERS.get(old.partition(".")[2], ()):
             setattr(resolve_name(f"{__name__}.{owner}"), was, property(attrgetter(now)))
 
     def get_filename(self, fullname: str) -> str:
@@ -233,4 +263,5 @@ class _Aliases(MetaPathFinder, SourceLoader):
         return f"import runpy; runpy.run_module({_today(path)!r}, run_name='__main__')".encode()
 
 
-sys.meta_path.insert(0, _Aliases())
+if __name__ == "support":  # `holdfast upgrade` only reads the tables
+    sys.meta_path.insert(0, _Aliases())

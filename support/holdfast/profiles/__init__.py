@@ -14,6 +14,7 @@ from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
 from holdfast.base.yaml_files import Unreadable
+from holdfast.profiles import format1
 from holdfast.profiles.files import file_of, known_profiles, profile_names, read
 from holdfast.profiles.mistakes import MOST_TOLD, tell
 from holdfast.profiles.model import Profile
@@ -40,6 +41,8 @@ def load_profile(name: str) -> Profile:
     except Unreadable as error:
         raise _refusal(file, [f"{error}."]) from error
     body, unset = substituted(document.body)
+    if format1.is_format1(body):
+        body = format1.loaded(body, file)
     if unset:  # whatever else seems wrong may follow from these
         raise _refusal(file, unset)
     own, of_own = _own(body)

@@ -1,0 +1,34 @@
+"""Rewrites a profile of format 1."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import yaml
+
+from holdfast.base.yaml_files import Unreadable
+from holdfast.profiles import format1
+from holdfast.profiles.files import read
+
+
+def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
+    """Nearly every key moves, so the lines that have a comment are kept together at the top."""
+    text = "".join(lines)
+    try:
+        document = read(file)
+    except Unreadable as error:  # most YAML files are no profiles
+        yield from [(1, f"not upgraded: {error}.", True)] if re.search(r"^kube\s*:", text, re.MULTILINE) else []
+        return
+    if not format1.is_format1(document.body):
+        return
+    if mistakes := list(document.mistakes("the profile")):
+        yield 1, f"not upgraded: {' '.join(mistakes)}", True
+        return
+    new, note = format1.converted(document.body)
+    yield 1, note, False
+    commented = (line.strip() for line in lines if re.search(r"(^|\s)#", line))
+    comments = [line if line.startswith("#") else f"# Format 1: {line}" for line in commented]
+    written = yaml.safe_dump(new, sort_keys=False, allow_unicode=True, default_flow_style=None, width=120)
+    lines[:] = [line + ("\r\n" if "\r\n" in text else "\n") for line in (*comments, *written.splitlines())]
