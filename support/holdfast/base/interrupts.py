@@ -43,7 +43,7 @@ def handled_by(handler: Handler, *, although_ignored: bool = True) -> Iterator[N
 
 @contextmanager
 def put_off(then: Callable[[str], object]) -> Iterator[None]:
-    """Lets the block finish although a signal comes, and calls `then` with its name afterwards; a second one raises."""
+    """Defers a signal until the block ends, then calls `then` with its name; a second signal raises."""
     caught: list[str] = []
 
     def note(number: int, frame: FrameType | None) -> None:

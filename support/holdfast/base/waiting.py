@@ -15,13 +15,13 @@ from hamcrest.core.string_description import StringDescription
 
 T = TypeVar("T")
 
-_FIRST_PAUSE = 0.25  # seconds between two looks at first: what recovers quickly is seen quickly
-_LONGEST_PAUSE = 2.0  # and at most: a long wait does not load what it watches
-_SHORT_PAUSE, _REST = 0.5, 3  # seconds; times as long as the look took, so that looking takes a quarter of the time
-_GROWTH = 1.5  # factor from one pause to the next: 2 s are reached after six looks
-_LAST_LOOK = 1.0  # seconds that the last look may take when the deadline has passed
-_LATEST_LOOK = 5.0  # seconds after the deadline at which a look still tells about it: one look of every source
-_SLOW_SHARE = 0.8  # of the limit: who needs more is close to breaking the promise, and the report says so
+_FIRST_PAUSE = 0.25  # first poll interval, so that a quick recovery is seen quickly
+_LONGEST_PAUSE = 2.0  # longest poll interval, to spare the system during a long wait
+_SHORT_PAUSE, _REST = 0.5, 3  # seconds; multiple of a poll's duration, so that polling takes a quarter of the time
+_GROWTH = 1.5  # backoff factor: 2 s are reached after six polls
+_LAST_LOOK = 1.0  # timeout of the last poll, after the deadline
+_LATEST_LOOK = 5.0  # a poll that ends later than this after the deadline says nothing about it
+_SLOW_SHARE = 0.8  # of the limit; a slower success gets a remark in the report
 _KEPT_SIGHTS = 40  # distinct sights kept for the report; more would hide the story
 _SIGHT_LENGTH = 300  # characters of one sight; the whole object belongs into an attachment
 
@@ -165,7 +165,7 @@ def throughout(
     every: float = _FIRST_PAUSE,
     clock: Clock = SYSTEM_CLOCK,
 ) -> T:
-    """Looks every `every` seconds for `during` seconds; `matcher` must hold each time. Returns the last sight.
+    """Polls every `every` seconds for `during` seconds; `matcher` must hold each time. Returns the last value.
 
     Raises Broken at the first sight that does not match. An observation that fails ends the wait with its own
     exception: what could not be seen was not seen to hold.
@@ -226,7 +226,7 @@ class _Poller(Generic[T]):
 
     @property
     def right_for(self) -> float:
-        """Seconds since the first of the latest looks that were all right; below zero when the last one was not."""
+        """Seconds since the current streak of matching polls began; negative if the last poll did not match."""
         return self._clock.now() - self._right_since
 
     @property

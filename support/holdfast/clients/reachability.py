@@ -20,7 +20,7 @@ _NAMELESS = re.compile(
 )
 _LATE = (124, 28)  # exit codes of timeout(1) and of curl for "too late"
 
-_NO_ENTRY = 2  # exit code of getent when nobody told an address
+_NO_ENTRY = 2  # getent's exit code for an unknown name
 
 # Arguments: seconds, attempts at once, then four words for each attempt: how, host, port, path. One line per attempt,
 # in any order: number, microseconds, exit code, what was said. `sql` asks whether encryption is offered, the first
@@ -97,7 +97,7 @@ class Tried:
 def try_ways(
     cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[Way], within: float
 ) -> list[Tried]:
-    """Tries all ways from one container, each on a new connection in its own protocol, `within` seconds each.
+    """Connects to each target from one container, in the target's protocol, `within` seconds each.
 
     Raises ApiError when the container cannot be reached.
     """

@@ -41,7 +41,7 @@ MISSING = "is missing"
 STAMP = "holdfast.dev/delivered"
 IMAGES = "holdfast.dev/images"
 MARK = "holdfast.dev/sabotage"
-# Annotation of a workload outside of the system that a sabotage has set to another size: the size of before.
+# Annotation of a workload outside the system that a sabotage has scaled: its former replica count.
 SIZE_BEFORE = "holdfast.dev/size-before"
 # Annotation of a workload scaled to zero: its former replica count. Reverting a sabotage leaves it alone.
 AWAKE_SIZE = "holdfast.dev/awake-size"
@@ -143,7 +143,7 @@ def remove(system: System, platform: ClusterProvider) -> None:
 
 
 def restore_sizes(platform: ClusterProvider) -> None:
-    """Give back their sizes to workloads outside of the system that a sabotage has changed."""
+    """Restores the replica counts of workloads outside the system that a sabotage has scaled."""
     listed = json.loads(kubectl.run(platform, ["get", "deployments", "-A", "-o", "json"]))["items"]
     for item in listed:
         before = item["metadata"].get("annotations", {}).get(SIZE_BEFORE)
@@ -239,7 +239,7 @@ class _Delivery:
 
     @cached_property
     def powered_since(self) -> dict[str, float]:
-        """When each node was last given power, in seconds of the wall clock; empty where nobody knows."""
+        """Unix time of each node's last power-on, where known."""
         return {node.name: node.since for node in self.platform.status().nodes if node.since}
 
     def comes_back_by_itself(self) -> bool:
@@ -332,7 +332,7 @@ class _Delivery:
         self._in_namespace("patch", item["kind"].lower(), item["metadata"]["name"], "--type=merge", f"--patch={patch}")
 
     def restore_awake_sizes(self) -> bool:
-        """Give back their sizes to all workloads that sleep; whether there were any."""
+        """Restores the replica counts of sleeping workloads; returns whether there were any."""
         sizes = [(item, item["metadata"].get("annotations", {}).get(AWAKE_SIZE)) for item in self.workloads()]
         asleep = [(item, int(size)) for item, size in sizes if size is not None]
         for item, size in asleep:
@@ -362,7 +362,7 @@ class _Delivery:
                     f"Look at `holdfast kubectl -n {self.system.namespace} get pods,events`.",
                     ExitCode.PLATFORM_FAILED,
                 )
-            SYSTEM_CLOCK.sleep(1.0)  # seconds between two looks
+            SYSTEM_CLOCK.sleep(1.0)  # poll interval
 
     def not_ready(self, *, awake: bool = False) -> list[str]:
         """The workloads that are not Ready at their current revision, with their counts.

@@ -38,7 +38,7 @@ def program(platform: ClusterProvider) -> Path:
 def run(platform: ClusterProvider, arguments: Sequence[str], *, stdin: str | None = None, within: float = 60) -> str:
     """Run kubectl in the cluster of a platform of the project's own, and return what it printed.
 
-    CommandFailed with its last words when it ends with an error.
+    Raises CommandFailed if it fails.
     """
     command = ["kubectl", "--kubeconfig", str(platform.kubeconfig), *arguments]
     path = program(platform)

@@ -175,7 +175,7 @@ class Saboteur:
                 raise ValueError(f"a sabotage has no such step: {step}")
 
     def _run(self, workload: str, container: str, command: str, stdin: str) -> None:
-        """Run a command in an instance of a workload; it reads this text."""
+        """Runs a command in one pod of a workload, with `stdin`."""
         where = ["-c", container, self.system.called(workload).lower()]
         bounded = ["timeout", f"{SCRIPT_S:.0f}", *command.split()]  # it would go on when kubectl has given up
         self._kubectl("exec", "-i", *where, "--", *bounded, stdin=stdin, within=SCRIPT_S + 10)
@@ -193,7 +193,7 @@ class Saboteur:
         self._kubectl("patch", patch["kind"], name, f"--type={kind}", f"--patch={json.dumps(patch['body'])}")
 
     def _scale(self, namespace: str, name: str, size: int) -> None:
-        """Set the size of a workload outside of the system; the one of before is written on it first."""
+        """Scales a Deployment outside the system, after annotating it with its replica count."""
         place, workload = ["--namespace", namespace], f"deployment/{name}"  # the last namespace counts
         before = self._kubectl(*place, "get", workload, "-o", "jsonpath={.spec.replicas}")
         self._kubectl(*place, "annotate", workload, f"{delivery.SIZE_BEFORE}={before}")

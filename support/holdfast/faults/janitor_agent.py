@@ -184,7 +184,7 @@ class Janitor:
         """None when that is not known."""
         try:
             node = self.api.get(f"/api/v1/nodes/{machine}")
-        except urllib.error.HTTPError:  # no right to look
+        except urllib.error.HTTPError:  # RBAC forbids reading nodes
             return None
         return _is_ready(node) if node else None
 

@@ -48,9 +48,9 @@ class PartsCutOff:
     A policy affects only new connections; `severing` kills the established ones once it is enforced.
     """
 
-    places: Sequence[Place]  # the instances that are cut off
+    places: Sequence[Place]  # the pods that are cut off
     who: Mapping[str, str]
-    ways: Sequence[Way]  # to the instances of the other part
+    ways: Sequence[Way]  # the other workload's pods
     to_whom: Mapping[str, str]
     severing: Sequence[ConnectionKill]
     seconds: float

@@ -58,12 +58,12 @@ class SizeSet:
         return f"{self.name} was set from {self._before} to {self.size} instances"
 
     def revert(self, cluster: Cluster) -> None:
-        """Sets the former size again unless it has been corrected meanwhile."""
+        """Restores the replica count, unless the HPA has corrected it."""
         if int(cluster.get("deployments", self.name, self.namespace)["spec"]["replicas"]) == self.size:
             self._scale(cluster, self._before)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The size is no longer the one that was set."""
+        """The replica count is no longer the injected one."""
         del within
         size = int(cluster.get("deployments", self.name, self.namespace)["spec"]["replicas"])
         if size == self.size:
@@ -163,7 +163,7 @@ class InstanceAdded:
 
     @property
     def added(self) -> str:
-        """The name of the new instance; known after `precheck`."""
+        """The name of the new pod; valid after `precheck`."""
         return f"{self.name}-{self._size}"
 
     def rights(self) -> Sequence[Permission]:
@@ -182,7 +182,7 @@ class InstanceAdded:
         cluster.patch("statefulsets", self.name, {"spec": {"replicas": self._size + 1}}, self.namespace)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The new instance exists; how soon it works is the system's promise."""
+        """The new pod exists; its readiness is for the scenario to judge."""
         seen(lambda _: self._exists(cluster), equal_to(True), within, f"{self.added} must be made")
         return f"{self.added} was made"
 

@@ -45,7 +45,7 @@ def pool_for(access: Access, credential: Credential) -> urllib3.PoolManager:
 def connect(pool: urllib3.PoolManager, url: str, within: float) -> socket.socket:
     """A raw socket with the pool's proxy and TLS settings, for WebSockets."""
     connections = pool.connection_from_url(url)
-    line = connections._new_conn()  # urllib3 lends its connections to nobody, and this must not go back to the pool
+    line = connections._new_conn()  # a private API: this connection must not return to the pool
     line.timeout = within
     if connections.proxy:
         target = urllib3.util.parse_url(url)

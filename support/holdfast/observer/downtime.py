@@ -95,7 +95,7 @@ def downtime(
 ) -> Downtime:
     """Bounds of the worst outage among attempts that ended at `since` or later and began before `until`.
 
-    A success that took longer than `patience` seconds came too late for its customer and counts as failed. Attempts
+    A success that took longer than `patience` seconds counts as failed. Attempts
     before `since` only tell what the last success was. Give the attempts of one probe.
     """
     settled = [attempt for attempt in attempts if attempt.outcome != "open" and attempt.start < until]

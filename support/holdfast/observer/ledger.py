@@ -36,7 +36,7 @@ class LedgerVerdict:
     """The comparison of one ledger with one place where it is stored."""
 
     place: str  # such as "the leader" or "db-2 after its return"
-    confirmed: int  # writes that clients were told are done
+    confirmed: int  # acknowledged writes
     confirmed_before: int  # of these, before the fault
     stored: int
     lost: Sequence[str]  # confirmed, not stored

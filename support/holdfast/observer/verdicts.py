@@ -153,7 +153,7 @@ class Service:
     p95: float
     slowest: float
     longest_gap: float  # seconds without any confirmation
-    errors: Mapping[str, int]  # how often each error was told
+    errors: Mapping[str, int]  # count by error message
     waited: Sequence[float] = ()  # seconds, of each confirmed one, the shortest first
 
 

@@ -219,3 +219,9 @@ def test_the_last_sign_of_a_cluster_is_what_etcd_wrote_last(tmp_path: Path) -> N
         (wal / name).touch()
         os.utime(wal / name, (written, written))
     assert platform._last_etcd_write() == 2000
+
+
+def test_the_digests_of_a_cluster_read_files_that_exist(tmp_path: Path) -> None:
+    """They name source files by hand, so a rename would otherwise first be noticed in `holdfast up`."""
+    platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
+    assert platform._add_ons() != platform._made_of(platform.route)

@@ -187,7 +187,7 @@ class Cluster:
             failing = any(condition(one, "ScalingActive").get("reason", "").startswith("FailedGet") for one in listed)
             if not failing and self.kubectl("top", "pods", "-n", "kube-system", check=False):
                 return
-            SYSTEM_CLOCK.sleep(1.0)  # seconds between two looks
+            SYSTEM_CLOCK.sleep(1.0)  # poll interval
 
     def answers(self, within: float = 2.0) -> bool:
         """Whether the API server says that it is ready; `within` in seconds."""
@@ -208,7 +208,7 @@ class Cluster:
                     f"Look at {self.machines.folders.node(self.first) / 'log' / 'pods'}, then run `holdfast up` again.",
                     ExitCode.PLATFORM_FAILED,
                 )
-            SYSTEM_CLOCK.sleep(0.2)  # seconds between two looks
+            SYSTEM_CLOCK.sleep(0.2)  # poll interval
 
     def wait_until_ready(self, since: float = 0.0) -> None:
         """Wait until all nodes and add-ons are ready; refuses naming what is not.
@@ -222,7 +222,7 @@ class Cluster:
         while time.monotonic() < deadline:
             if self.answers() and not (missing := self.not_ready(since)):
                 return
-            SYSTEM_CLOCK.sleep(0.5)  # seconds between two looks
+            SYSTEM_CLOCK.sleep(0.5)  # poll interval
         raise Refusal(
             f"The cluster did not become ready within {within:.0f} s: {', '.join(missing[:5])}.",
             "Look at `holdfast kubectl get pods,events -A`, then run `holdfast up` again.",

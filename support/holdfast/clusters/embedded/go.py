@@ -44,7 +44,7 @@ class Go:
 
     def _env(self) -> dict[str, str]:
         return {
-            "GOOS": "linux",  # whatever the machine is on which it is built
+            "GOOS": "linux",  # whatever the host runs
             "GOROOT": "",  # that of the program, not of another Go of the user's
             "GOTOOLCHAIN": "local",  # never fetch another one
             "GOWORK": "off",

@@ -1,4 +1,4 @@
-# Mends what a dead run has left broken. It prefers the machine of the control plane, which no fault ever hits.
+# Reverts the faults of dead runs. It prefers the node of the control plane, which no fault ever hits.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -34,7 +34,7 @@ metadata:
   labels: {app.kubernetes.io/managed-by: holdfast}
 spec:
   replicas: 1
-  strategy: {type: Recreate}  # two would mend twice; harmless, but their log would be a riddle
+  strategy: {type: Recreate}  # two replicas would revert twice: harmless, but confusing in the logs
   selector: {matchLabels: {holdfast.dev/role: janitor}}
   template:
     metadata:

@@ -24,7 +24,7 @@ class Note:
 
 
 def checksum(ledger: str, client: str, seq: int, *content: str) -> str:
-    """The checksum of one write: it covers who wrote it and what was written."""
+    """The checksum of one write, over its ID and content."""
     whole = "\n".join((ledger, client, str(seq), *content))
     return hashlib.sha256(whole.encode()).hexdigest()[:_CHECKSUM]
 

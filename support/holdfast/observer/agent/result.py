@@ -12,7 +12,7 @@ Outcome = Literal["ok", "fail", "info", "uncopied"]
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """Outcome of one attempt, with what the other side told about itself."""
+    """The outcome of one attempt, and which server answered."""
 
     outcome: Outcome
     error: str = ""

@@ -1,4 +1,4 @@
-# One agent on every machine, so that writers can run on either side of a cut. It stays wherever a machine is in
+# One agent on every node, so that writers can run on either side of a cut. It stays wherever a node is in
 # trouble, asks for next to nothing, and carries no right on the cluster.
 apiVersion: v1
 kind: Namespace
@@ -26,12 +26,12 @@ spec:
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
-            nodeSelectorTerms:  # virtual machines of clouds, which run no DaemonSets
+            nodeSelectorTerms:  # virtual nodes of clouds, which run no DaemonSets
               - matchExpressions:
                   - {key: type, operator: NotIn, values: [virtual-kubelet]}
                   - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
       dnsConfig:
-        # A name server that was lost with a machine answers nothing: ask the next one after a second.
+        # A name server that was lost with a node answers nothing: ask the next one after a second.
         options: [{name: ndots, value: "2"}, {name: timeout, value: "1"}, {name: attempts, value: "2"}]
       securityContext:
         {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}

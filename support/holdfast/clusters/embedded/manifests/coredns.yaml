@@ -1,6 +1,6 @@
-# CoreDNS on every machine, asked by the pods of its own machine: the loss of another machine is not noticed. With
+# CoreDNS on every node, asked by the pods of its own node: the loss of another node is not noticed. With
 # instances that everybody asks, questions to the lost one stay without an answer until Kubernetes counts it out, and
-# whoever asks in its event loop (the cache's watchers) stands still: a new cache master was chosen after 135 s once.
+# a client that resolves in its event loop (Sentinel) blocks: a new Redis master was chosen after 135 s once.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: coredns, namespace: kube-system}
@@ -22,7 +22,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: coredns, namespace: kube-system}
 data:
-  # The second block answers every name outside the cluster at once: forwarding would wait 6 s for nobody.
+  # The second block answers every name outside the cluster at once: forwarding would time out after 6 s.
   Corefile: |
     cluster.local in-addr.arpa ip6.arpa {
         errors

@@ -1,4 +1,4 @@
-# The figures that the autoscaler reads.
+# The metrics that the autoscaler reads.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: metrics-server, namespace: kube-system}

@@ -1,5 +1,5 @@
-# Enforces NetworkPolicies on every machine. It needs the machine's own network and its nft program; the image is one
-# that every machine has and that holds Python. Its table stays in the kernel when the agent is away.
+# Enforces NetworkPolicies on every node. It needs the node's own network and its nft program; the image is one
+# that every node has and that holds Python. Its table stays in the kernel when the agent is away.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: network-policies, namespace: kube-system}

@@ -1,4 +1,4 @@
-# kube-proxy runs beside the kubelet and uses its certificate: machines may read what a proxy reads.
+# kube-proxy runs beside the kubelet and uses its certificate: nodes may read what a proxy reads.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata: {name: holdfast:kube-proxy}

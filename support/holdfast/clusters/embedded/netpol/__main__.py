@@ -12,8 +12,8 @@ from .api import PATHS, Follower, State
 from .node import Addresses, Nft
 from .table import Ruleset, frame_mark, render
 
-_LOOK_S = 0.05  # seconds between two looks at the node's addresses: less than a container needs to start
-_CHECK_S = 5.0  # seconds between two looks whether the table is still there
+_LOOK_S = 0.05  # poll interval for the node's pod addresses: less than a container needs to start
+_CHECK_S = 5.0  # interval of the check that the table still exists
 _AGAIN_S = 1.0  # seconds before the next attempt when the kernel has refused
 READY = Path("/tmp/fenced")  # noqa: S108 (the agent's own container): exists while the rules are current
 
