@@ -206,12 +206,7 @@ CASES = [
     # The cluster
     Case("another context", "under the context test only", context="production"),
     Case("another cluster", "another cluster", kube={"fingerprint": "uid-of-the-right-one"}),
-    Case(
-        "cluster cannot be told",
-        "could not be completed",
-        fails("namespaces/kube-system", 403),
-        kube={"fingerprint": "x"},
-    ),
+    Case("cluster cannot be told", "safety checks", fails("namespaces/kube-system", 403), kube={"fingerprint": "x"}),
     Case("namespace cannot be read", "could not be completed", fails(f"namespaces/{NS}", 403)),
     Case("server in trouble", "could not be completed", fails("/pods", 500)),
     Case("server silent", "could not be completed", fails("/configmaps", 0)),
