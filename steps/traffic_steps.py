@@ -76,8 +76,11 @@ def customers_waited_longer(context: BehaveContext, least: Duration, most: Durat
     expect(seen, served.grew_by(least, most), f"Customers did not wait {least} to {most} longer")
 
 
-@then("the {site:Site} was never away for longer than {gap:Duration}")
-def site_was_never_away_for_longer(context: BehaveContext, site: str, gap: Duration) -> None:
+@then(
+    "the {site:Site} was never away for longer than {gap:Duration}",
+    formerly="the shop was never away for longer than {gap:Duration}",
+)
+def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: str = "shop") -> None:
     """At no time was everybody turned away for so long."""
     seen = served.served(context.world)
     context.world.traffic.promised_gap = float(gap)

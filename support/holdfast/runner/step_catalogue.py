@@ -1,4 +1,4 @@
-"""The vocabulary of the features for who writes one: each sentence, what it does, one from a feature, and what fits."""
+"""`holdfast steps`: each step's pattern, docstring and an example, then the words of its parameter types."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from holdfast.runner.grammar import successor
 from holdfast.runner.vocabulary import all_victims, closed_lists
 
 _ORDER = ("given", "when", "then")
-_TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # not everything can happen to everybody
+_TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
 
 
 class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
@@ -29,7 +29,7 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
     description = "Shows each step with its explanation and an example."
 
     def report(self) -> None:
-        """Writes it, in the order of the words Given, When, Then; then the words for the gaps in the sentences."""
+        """Writes the steps in the order Given, When, Then; then the words of their parameter types."""
         about = str(self.config.userdata.get("about", "")).lower()
         types: set[str] = set()
         fitting = _fitting(about)
@@ -54,7 +54,7 @@ def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
 
 
 def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
-    """Gives for each of some types a paragraph with its words, or with an example where there are too many of them."""
+    """Gives a paragraph for each parameter type: its words, or the docstring of an open type."""
     lists: dict[str, Iterable[str]] = {**closed_lists(system)}
     lists["Victim"] = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims(system)]
 

@@ -15,6 +15,7 @@ from support.tests.controls.table import CONTROLS
 
 HOME = Path(__file__).parents[1] / "controls"
 FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
+CATALOGUE = "holdfast.runner.step_catalogue:StepCatalogue"  # which lists no former wording
 NEVER_FEWER = 202  # controls when this was written; the number may only grow
 
 
@@ -59,8 +60,8 @@ def test_every_control_runs_and_their_number_only_grows(ended: dict[tuple[str, s
 
 def test_every_sentence_has_a_control() -> None:
     """A new Then-sentence comes with a shop over which it turns red."""
-    command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", "steps.usage"]
+    command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", CATALOGUE]
     told = subprocess.run(command, cwd=HOME, capture_output=True, text=True, timeout=60, check=False).stdout
-    unused = told.split("UNUSED STEP DEFINITIONS")[1] if "UNUSED STEP DEFINITIONS" in told else ""
-    without = re.findall(r"@then\((.*)\)\s+#", unused)
+    assert "    e.g. Then " in told
+    without = re.findall(r"^Then (.*)\n(?:    .*\n)*?    \(no feature uses it\)", told, re.MULTILINE)
     assert not without, f"{len(without)} sentences without a control: {'; '.join(without)}"

@@ -13,7 +13,6 @@ WORDS: Mapping[str, Mapping[str, object] | Iterable[str]] = {
     "Doing": list(customers.DOING),
     "Reason": list(reasons.REASONS),
     "Thing": {"sale": Sale},
-    "Site": ["shop"],
     "Stock": {"pieces": orders.pieces_left},
     "Trial": {"a customer tries one sale": orders.enter_mistakes},
     "Opened": pages.OPENED,

@@ -95,7 +95,7 @@ CASES: dict[str, Callable[[], Case]] = {
     "answered": lambda: Case(
         answers.answered(200),
         OK,
-        (READ_ONLY, "application is connected to a follower: read-only transaction"),
+        (READ_ONLY, "database_read_only"),
         (Answer("GET", "/x", 0, error="timed out"), "answered not at all: no answer came (timed out"),
         (replace(OK, status=302), "302"),
     ),
@@ -106,7 +106,7 @@ CASES: dict[str, Callable[[], Case]] = {
         answers.tells(status="COMPLETED", total="825.00"),
         SOLD,
         (replace(SOLD, text=SOLD.text.replace("825", "824")), "total is '824.00' instead of '825.00'"),
-        (READ_ONLY, "read-only transaction"),
+        (READ_ONLY, "database_read_only"),
     ),
     "books add up": lambda: Case(
         books.adds_up(),
