@@ -111,7 +111,6 @@ def read_rules(system: Installation) -> GrowthRules:
 
 
 def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> AutoscalerView:
-    """Parses an HPA object."""
     spec, status = body["spec"], body.get("status", {})
     conditions = {entry["type"]: entry for entry in status.get("conditions", [])}
     return AutoscalerView(

@@ -22,7 +22,6 @@ def attach(story: LoadPeakStory) -> None:
 
 
 def chart_of(story: LoadPeakStory) -> GrowthChart:
-    """What the picture shows."""
     run, zero = story.traffic.run, story.began
     customers = [_point(one, run.to_suite_time(0.0) - zero) for one in story.traffic.attempts(story.traffic.leading)]
     # The load generator reports the cluster's wall-clock time; the clocks differ only by an offset.

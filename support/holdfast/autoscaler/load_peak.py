@@ -30,9 +30,9 @@ _EVERY_S = 2.0  # between two samples: sampling takes CPU from the system under 
 _LONGEST_PAUSE_S = 15.0  # without a sample: the HPA acts every 15 s, so no replica count is missed
 _PLATEAU_S = 40.0  # at the end of the peak, when load and replicas have settled: two scrapes, two HPA cycles
 _STARTING_S = 60.0  # seconds for a generator to start and to end beside the load peak itself
-_LIFTED_S = 50.0  # from the last step until a new pod serves: metrics 25, HPA 15, start 10
+_SCALE_UP_S = 50.0  # from the last step until a new pod serves: metrics 25, HPA 15, start 10
 _HOLDS_S = 30.0  # for which minReplicas must hold: two HPA cycles
-_SURELY_S = 6.0  # beyond the metrics lag, after which every sample in use reflects the current rate
+_LAG_MARGIN_S = 6.0  # beyond the metrics lag, after which every sample in use reflects the current rate
 
 
 @dataclass(slots=True)
@@ -85,13 +85,11 @@ def prepare(world: World) -> None:
     reason = "The application does not have its smallest size before the rush"
     world.eventually(lambda _: sampler.look(), matcher, FULL_STRENGTH_S, reason)
     # Stale metrics, such as those of starting pods, must not trigger a scale-up during the peak.
-    late = read_settings(system).figures_late
+    late = read_settings(system).metrics_lag
     _sample(world, sampler, lambda _: is_calm(sampler.samples, late), FULL_STRENGTH_S, "The pod metrics do not settle")
 
 
 def is_of_size(size: int) -> ComplaintMatcher[Sample]:
-    """Matches when so many pods are desired, alive and ready."""
-
     def complaints(seen: Sample) -> list[str]:
         if (seen.desired, len(seen.living), len(seen.ready)) == (size, size, size):
             return []
@@ -114,7 +112,7 @@ def begin_peak(world: World, seconds: float) -> LoadPeakStory:
     world.clean_ups.add("draw the load peak", lambda: growth_picture.attach(story))
     ready = injector(world)  # before the clock starts: it waits for a steady state
     story.began = SYSTEM_CLOCK.now()
-    _make_larger(world, story, first_rate(system.profile.autoscaler), seconds)
+    _add_load(world, story, first_rate(system.profile.autoscaler), seconds)
     _rise(world, story, seconds)
     left = story.began + seconds + _STARTING_S - SYSTEM_CLOCK.now()
     _sample(world, sampler, lambda _: all(one.over() for one in story.loads), left, "The load does not end")
@@ -127,14 +125,14 @@ def begin_peak(world: World, seconds: float) -> LoadPeakStory:
 
 def _rise(world: World, story: LoadPeakStory, seconds: float) -> None:
     """Raises the load step by step, waiting for each step's metrics, until one more replica is due."""
-    latest = story.began + seconds - _PLATEAU_S - _LIFTED_S
-    wait = _SURELY_S + story.settings.figures_late
+    latest = story.began + seconds - _PLATEAU_S - _SCALE_UP_S
+    wait = _LAG_MARGIN_S + story.settings.metrics_lag
     agreed = story.system.profile.autoscaler
     while not asked_for(story.samples, agreed) and (told := SYSTEM_CLOCK.now() + wait) <= latest:
         _sample(world, story.sampler, partial(_is_told, story, told), wait + _LONGEST_PAUSE_S, "No pod metrics arrived")
         rate = sum(load.plan.rate for load in story.loads)
         if more := missing(story.samples, story.traffic, rate, story.request, agreed):
-            _make_larger(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())
+            _add_load(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())
 
 
 def _is_told(story: LoadPeakStory, since: float, last: Sample) -> bool:
@@ -142,7 +140,7 @@ def _is_told(story: LoadPeakStory, since: float, last: Sample) -> bool:
     return last.at >= since or last.desired > story.system.profile.autoscaler.min
 
 
-def _make_larger(world: World, story: LoadPeakStory, rate: int, seconds: float) -> None:
+def _add_load(world: World, story: LoadPeakStory, rate: int, seconds: float) -> None:
     """Starts another load generator that ends together with the earlier ones."""
     url, headers = story.traffic.request()
     plan = LoadPlan(url, rate, round(seconds), headers)
@@ -170,7 +168,7 @@ class Growth:
     story: LoadPeakStory
     due: int  # replicas that usage and target required at the end of the peak; 0 without metrics
     grown_after: float | None  # seconds from the demand for them until so many were ready; None when they never were
-    idle: list[str]  # new pods that were ready and served nobody
+    idle: list[str]  # new pods that were ready and served no request
     forbidden: list[str] = field(default_factory=list)  # why the ResourceQuota would not admit maxReplicas
 
     def __str__(self) -> str:
@@ -202,7 +200,7 @@ def _waited(story: LoadPeakStory, size: int, until: float) -> float:
         asked = must_have(one.use, story.request, agreed, one.desired) if one.use else one.desired
         since = min(since, one.at) if asked >= size else until
         longest = max(longest, min(one.at, until) - since)
-    return min(until - story.began, longest + story.settings.figures_late)
+    return min(until - story.began, longest + story.settings.metrics_lag)
 
 
 def _due(story: LoadPeakStory) -> int:

@@ -59,7 +59,7 @@ class Sampler:
             ready=[pod.name for pod in pods if pod.ready],
             use=figures.use,
             need=needed(figures.use, self._request, system.profile.autoscaler) if figures.use else 0,
-            trouble=[*([f"{NO_METRICS} ({figures.error})"] if figures.error else []), *_refusals(workload)],
+            trouble=[*([f"{NO_METRICS} ({figures.error})"] if figures.error else []), *_replica_failures(workload)],
             silent=list(silent),
             absent=[name for name, trouble in silent.items() if _REFUSED in trouble],
         )
@@ -76,8 +76,7 @@ class Sampler:
         return trouble
 
 
-def _refusals(workload: Json) -> list[str]:
-    """The Deployment's ReplicaFailure conditions."""
+def _replica_failures(workload: Json) -> list[str]:
     conditions = workload.get("status", {}).get("conditions", [])
     told = [
         str(one.get("message", "")) for one in conditions if (one["type"], one["status"]) == ("ReplicaFailure", "True")

@@ -10,8 +10,8 @@ from holdfast.observer import recovery_budget
 from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.installation import Installation
 
-_STOCK_WINDOW_S = 300.0  # default scale-down stabilization window
-_STOCK_DOWN = {"type": "Percent", "value": 100, "periodSeconds": 15}  # likewise
+_DEFAULT_WINDOW_S = 300.0  # default scale-down stabilization window
+_DEFAULT_POLICY = {"type": "Percent", "value": 100, "periodSeconds": 15}  # likewise
 _MOST_STEPS = 100  # more than any agreed size has
 
 
@@ -29,7 +29,7 @@ class ScalingSettings:
     exists: bool = True  # whether there is an HPA at all
 
     @property
-    def figures_late(self) -> float:
+    def metrics_lag(self) -> float:
         """The longest lag of the metrics behind the load."""
         return recovery_budget.KUBELET_S + self.metrics
 
@@ -77,8 +77,8 @@ def read_settings(system: Installation) -> ScalingSettings:
         period=control_plane.autoscaler_period(system.cluster, platform.autoscaler_s),
         pod_ready=platform.pod_ready_s,
         start_delay=system.clients().start_delay,
-        window=float(down.get("stabilizationWindowSeconds", _STOCK_WINDOW_S)),
-        down=down.get("policies") or [_STOCK_DOWN],
+        window=float(down.get("stabilizationWindowSeconds", _DEFAULT_WINDOW_S)),
+        down=down.get("policies") or [_DEFAULT_POLICY],
         disabled=down.get("selectPolicy") == "Disabled",
         exists=bool(spec),
     )

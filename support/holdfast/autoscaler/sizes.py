@@ -52,8 +52,6 @@ def demand_correction(world: World, limit: float) -> None:
 
 
 def is_within(agreed: Autoscaler) -> ComplaintMatcher[Sample]:
-    """Matches when desired, living and ready pods are within the agreed sizes and the same number."""
-
     def complaints(seen: Sample) -> list[str]:
         found = list(seen.trouble)
         if not agreed.min <= seen.desired <= agreed.max:

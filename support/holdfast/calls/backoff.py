@@ -39,8 +39,6 @@ def look(world: World, service: str, pause: float) -> Tries:
 
 
 def are_kept(pause: float) -> ComplaintMatcher[Tries]:
-    """Matches when the service was left alone for so long each time, and is used again."""
-
     def complaints(tries: Tries) -> list[str]:
         wrong = [one for one in tries.pauses if not pause <= one <= pause + _LATE_S]
         if not tries.pauses:

@@ -13,7 +13,7 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.inspection_results import Answers, come_within
 from holdfast.scenario.world import World
 
-_FELT_MS = 100  # a call this long adds noticeable latency
+_NOTICEABLE_MS = 100  # a call this long adds noticeable latency
 
 
 def demand_answers(world: World, limit: float) -> None:
@@ -52,6 +52,6 @@ def called_in_turn(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]
             (call["start_ms"], call["duration_ms"], name) for call, name in calls if call["request_id"] == request
         )
         for (start, lasted, first), (later, _, second) in pairwise(own):
-            if first != second and lasted >= _FELT_MS and later >= start + lasted:
+            if first != second and lasted >= _NOTICEABLE_MS and later >= start + lasted:
                 found[f"the {second} was only called when the {first} had answered"] = None
     return list(found)

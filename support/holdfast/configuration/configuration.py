@@ -24,7 +24,7 @@ _DUMMY = re.compile(
 )
 _LONG = 200  # characters from which a setting is a whole file, in which any word may occur
 _VARIED = 5  # different characters of a secret at least: "aaaaaaaa" is none
-_TELLING = 8  # characters from which a value that occurs elsewhere is no accident
+_RECOGNISABLE = 8  # characters from which a value that occurs elsewhere is no accident
 
 Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 
@@ -97,7 +97,6 @@ class KeptConfiguration(Agreement):
 
 
 def is_dummy(value: str) -> bool:
-    """Whether a secret is only a stand-in for one."""
     return bool(_DUMMY.search(value)) or len(set(value)) < _VARIED
 
 
@@ -107,7 +106,7 @@ def values(secrets: Kept) -> list[tuple[str, str]]:
         (f"{name}/{key}", value)
         for name, kept in secrets.items()
         for key, value in kept.items()
-        if len(value) >= _TELLING
+        if len(value) >= _RECOGNISABLE
     ]
 
 
@@ -147,7 +146,7 @@ def read_secrets(system: Installation) -> Kept:
             data = {}
         found[name] = {key: base64.b64decode(value).decode(errors="replace") for key, value in data.items()}
         for value in found[name].values():
-            if len(value) >= _TELLING:
+            if len(value) >= _RECOGNISABLE:
                 REDACTOR.register(value)
     return found
 

@@ -103,8 +103,6 @@ def _instances(system: Installation, word: str, part: Workload) -> Iterator[Inst
 
 
 def take_secrets_from_where_they_are_kept() -> ComplaintMatcher[InUse]:
-    """Matches when each pod refers to its secrets and works with their present values."""
-
     def complaints(seen: InUse) -> list[str]:
         return [*_unused(seen), *(text for one in seen.instances for text in _secrets_of(one, seen.secrets))]
 
@@ -150,8 +148,6 @@ def work_with_present_settings() -> ComplaintMatcher[InUse]:
 
 
 def tell_the_configured_version() -> ComplaintMatcher[InUse]:
-    """Matches when every pod of the application tells the configured version."""
-
     def complaints(seen: InUse) -> list[str]:
         if not (seen.versions and seen.versions.told):
             return ["no pod of the application reports a version"]

@@ -14,7 +14,7 @@ from holdfast.scenario.world import World
 from holdfast.workloads.rollout import look_at
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
-_TAKEN_BACK_S = 600.0
+_REVERT_S = 600.0
 _CALM_S = 1.0  # of steady state required afterwards; short, because every pod shut down gracefully
 _ASKED = "holdfast.dev/settings"  # annotation that forces new pods even if no value changes
 
@@ -36,7 +36,7 @@ def change(world: World, part: str, settings: Mapping[str, str], what: str, *, a
         earlier.change, earlier.what = body, what
         earlier.inject(system.cluster)
     else:
-        ready.inject(Released(system.namespace, entry.name, body, what, _TAKEN_BACK_S), [], [], calm=_CALM_S)
+        ready.inject(Released(system.namespace, entry.name, body, what, _REVERT_S), [], [], calm=_CALM_S)
 
     def look(_: Deadline) -> Sequence[str]:
         seen = look_at(system, part)

@@ -17,11 +17,11 @@ from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
 _OWNERS = {"Deployment": "ReplicaSet"}  # of the pods, where it is not the workload itself
-_KEEPERS = {_OWNERS.get(kind, kind) for kind in _KINDS.values()}
+_CONTROLLERS = {_OWNERS.get(kind, kind) for kind in _KINDS.values()}
 # Companion programs that may be named after a store or listen on its port, but are not one.
 _HELPERS = re.compile(r"exporter|bouncer|pgpool|proxy|admin|operator|backup|insight|commander|postgrest")
 COPYING = ("replica", "slave")  # label and variable values that mark a replica
-_LASTING = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
+_PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,10 +161,10 @@ class Workload:
         """The variables of a container whose values are no secret."""
         found: dict[str, str] = {}
         for source in container.get("envFrom", []):
-            found |= self._kept(source.get("configMapRef", {}).get("name", ""))
+            found |= self._config_map(source.get("configMapRef", {}).get("name", ""))
         for variable in container.get("env", []):
             reference = variable.get("valueFrom", {}).get("configMapKeyRef", {})
-            kept = self._kept(reference.get("name", "")).get(reference.get("key", ""), "")
+            kept = self._config_map(reference.get("name", "")).get(reference.get("key", ""), "")
             found[variable["name"]] = str(variable.get("value") or kept)
         return found
 
@@ -172,7 +172,7 @@ class Workload:
         """Its command, and the files that it reads from ConfigMaps."""
         mounted = {one["name"] for one in container.get("volumeMounts", [])}
         kept = [one for one in self.template.get("volumes", []) if one["name"] in mounted and "configMap" in one]
-        files = [text for one in kept for text in self._kept(one["configMap"].get("name", "")).values()]
+        files = [text for one in kept for text in self._config_map(one["configMap"].get("name", "")).values()]
         return "\n".join([" ".join([*container.get("command", []), *container.get("args", [])]), *files])
 
     def password(self, container: Json, names: re.Pattern[str]) -> tuple[str, str]:
@@ -192,9 +192,9 @@ class Workload:
         if "readinessProbe" not in container:
             yield f"no readiness probe: pods get requests before they can answer ({endangered.readiness})"
         if self.size > 1:
-            yield from (f"{text} ({endangered.budget})" for text in self._maintenance())
+            yield from (f"{text} ({endangered.budget})" for text in self._budget_risks())
             yield from self.crowded(self.size - 1, endangered.machines)
-        if endangered.volume and not self._keeps(container):
+        if endangered.volume and not self._has_lasting_volume(container):
             yield f"the data is not on a volume: it is gone with the pod ({endangered.volume})"
 
     def crowded(self, bearable: int, endangered: str) -> Iterator[str]:
@@ -210,7 +210,7 @@ class Workload:
             pod["metadata"]["name"]
             for pod in self.around.all("pods")
             if service["spec"]["selector"].items() <= (pod["metadata"].get("labels") or {}).items()
-            and not any(one["kind"] in _KEEPERS for one in pod["metadata"].get("ownerReferences", []))
+            and not any(one["kind"] in _CONTROLLERS for one in pod["metadata"].get("ownerReferences", []))
             and not is_finished(pod)
         ]
 
@@ -223,7 +223,7 @@ class Workload:
                 return {"volume": {"claim": name, "size": size, "path": paths[name]}}
         return {}
 
-    def _kept(self, name: str) -> Mapping[str, str]:
+    def _config_map(self, name: str) -> Mapping[str, str]:
         maps = self.around.all("configmaps") if name else ()
         return next((one.get("data") or {} for one in maps if one["metadata"]["name"] == name), {})
 
@@ -237,7 +237,7 @@ class Workload:
                 return f"{secret['secretName']}/{keys.get(path, path)}"
         return ""
 
-    def _maintenance(self) -> Iterator[str]:
+    def _budget_risks(self) -> Iterator[str]:
         """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
         budgets = {
@@ -253,11 +253,11 @@ class Workload:
             if keeps_all or spec.get("maxUnavailable") in (0, "0%"):
                 yield f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
 
-    def _keeps(self, container: Json) -> bool:
+    def _has_lasting_volume(self, container: Json) -> bool:
         """Whether anything that the container mounts outlives its pod."""
         mounted = {one["name"] for one in container.get("volumeMounts", [])}
         claimed = {one["metadata"]["name"] for one in self.body["spec"].get("volumeClaimTemplates", [])}
-        lasting = {one["name"] for one in self.template.get("volumes", []) if any(kind in one for kind in _LASTING)}
+        lasting = {one["name"] for one in self.template.get("volumes", []) if any(kind in one for kind in _PERSISTENT)}
         return bool(mounted & (claimed | lasting))
 
 

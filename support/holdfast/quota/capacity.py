@@ -17,7 +17,7 @@ from holdfast.scenario.installation import Installation
 
 _PERCENT = 100
 # Kubernetes' default maxSurge.
-_USUAL_SURGE = "25%"
+_DEFAULT_SURGE = "25%"
 _COMPUTED = ("pods", "count/pods", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory", "cpu", "memory")
 
 
@@ -59,7 +59,7 @@ class ResourceNeed:
 
 def add_up(system: Installation) -> ResourceNeed:
     """The need of every workload from its live manifest. Raises Unknown when a part of the profile is missing."""
-    quota, scalers = read_quota(system), _largest(system)
+    quota, scalers = read_quota(system), _max_replicas(system)
     demands = [
         *(_deployment(body, scalers, quota) for body in system.cluster.list("deployments", system.namespace)),
         *(_workload(body, "replicas", quota) for body in system.cluster.list("statefulsets", system.namespace)),
@@ -93,7 +93,7 @@ def _plain_name(line: str) -> str:
     return {"count/pods": "pods", "cpu": "requests.cpu", "memory": "requests.memory"}.get(line, line)
 
 
-def _largest(system: Installation) -> Mapping[str, int]:
+def _max_replicas(system: Installation) -> Mapping[str, int]:
     """The largest replica count of each autoscaled workload: maxReplicas, or the profile's maximum if higher."""
     found = system.cluster.list("horizontalpodautoscalers", system.namespace)
     sizes = {body["spec"]["scaleTargetRef"]["name"]: int(body["spec"]["maxReplicas"]) for body in found}
@@ -115,7 +115,7 @@ def surge(strategy: Json, size: int) -> int:
     """Extra pods during a rollout of `size` replicas."""
     if strategy.get("type") == "Recreate":
         return 0
-    told = str(strategy.get("rollingUpdate", {}).get("maxSurge", _USUAL_SURGE))
+    told = str(strategy.get("rollingUpdate", {}).get("maxSurge", _DEFAULT_SURGE))
     return math.ceil(size * int(told.removesuffix("%")) / _PERCENT) if told.endswith("%") else int(told)
 
 
@@ -159,8 +159,6 @@ def _sizes(container: Json, kind: str, usual: Mapping[str, Amounts]) -> Amounts:
 
 
 def leaves(percent: Decimal) -> ComplaintMatcher[ResourceNeed]:
-    """Matches when at least `percent` of every quota resource is left."""
-
     def complaints(need: ResourceNeed) -> list[str]:
         if not need.lines:
             return ["there is no ResourceQuota"]

@@ -37,7 +37,7 @@ def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mappin
         while not over.is_set():
             try:
                 cluster = cluster or connect()
-                looks.extend(filter(None, [_look(cluster, profiles)]))
+                looks.extend(filter(None, [_sample(cluster, profiles)]))
             except (ApiError, Refusal) as error:
                 missing[0] = str(error).rstrip(".")  # a part of a sentence
             over.wait(_EVERY_S)
@@ -52,20 +52,20 @@ def use_measured(run_dir: Path, connect: Callable[[], Cluster], profiles: Mappin
         (Used(_added_up(looks), len(looks)) if looks else Used(missing=missing[0])).write(run_dir)
 
 
-def _look(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
+def _sample(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
     """The usage of each workload, and the total of the profiles' namespaces."""
     found: dict[str, list[tuple[Decimal, Decimal]]] = {}
     for profile in profiles.values():
         for body in cluster.list("podmetrics", profile.cluster.namespace):
             figure = figure_of(body, cluster.now())
-            part = _part(figure.pod, profile)
+            part = _workload_of(figure.pod, profile)
             for name in (f"{profile.title}: {part}" if len(profiles) > 1 else part, _WHOLE):
                 found.setdefault(name, []).extend(figure.containers.values())
     columns = {name: zip(*used, strict=True) for name, used in found.items() if used}
     return {name: (float(sum(cores)), float(sum(memory))) for name, (cores, memory) in columns.items()}
 
 
-def _part(pod: str, profile: Profile) -> str:
+def _workload_of(pod: str, profile: Profile) -> str:
     """The profile's name for a pod's workload, found by the prefix of the pod's name."""
     own = {part.name: name for name, part in profile.entries.items() if pod.startswith(f"{part.name}-")}
     return own[max(own, key=len)] if own else _REST

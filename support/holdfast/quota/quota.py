@@ -38,7 +38,6 @@ def amount(text: object) -> Decimal:
 
 
 def amounts(figures: Mapping[str, object] | None) -> dict[str, Decimal]:
-    """Parses a mapping of quantities."""
     return {name: amount(text) for name, text in (figures or {}).items()}
 
 
@@ -52,7 +51,7 @@ class ResourceQuota(Agreement):
     profile: Profile
 
     @property
-    def _for_everybody(self) -> list[Json]:
+    def _unscoped(self) -> list[Json]:
         """The quotas without scopes, which count every pod."""
         return [quota for quota in self.quotas if not _scopes(quota)]
 
@@ -60,7 +59,7 @@ class ResourceQuota(Agreement):
     def hard(self) -> dict[str, Decimal]:
         """The hard limit of each resource; the tightest where several quotas set it."""
         found: dict[str, Decimal] = {}
-        for quota in self._for_everybody:
+        for quota in self._unscoped:
             for line, figure in amounts(quota["spec"].get("hard")).items():
                 found[line] = min(figure, found.get(line, figure))
         return found
@@ -68,7 +67,7 @@ class ResourceQuota(Agreement):
     @property
     def used(self) -> dict[str, Decimal]:
         """The current usage of each resource, from the quotas' status."""
-        return {line: figure for quota in self._for_everybody for line, figure in _status(quota, "used").items()}
+        return {line: figure for quota in self._unscoped for line, figure in _status(quota, "used").items()}
 
     def sizes(self, name: str) -> dict[str, Decimal]:
         """One field of the LimitRanges for containers: max, default or defaultRequest."""
@@ -101,10 +100,10 @@ class ResourceQuota(Agreement):
 
     def differences(self) -> Sequence[str]:
         """See Agreement: values that differ from the profile either way, or are not enforced."""
-        if not self._for_everybody:
+        if not self._unscoped:
             return ["there is no ResourceQuota"]
         found = _differences("the quota", self.hard, amounts(self.profile.quota))
-        names = " and ".join(quota["metadata"]["name"] for quota in self._for_everybody)
+        names = " and ".join(quota["metadata"]["name"] for quota in self._unscoped)
         found += [f"the quota is set by the ResourceQuota {names}"] if found else []
         agreed = agreed_sizes(self.profile)
         rows = {"max": agreed.max, "default": agreed.default, "defaultRequest": agreed.default_request}
@@ -176,7 +175,6 @@ class AdmissionAttempt(Forbidden):
     left_behind: Sequence[str]
 
     def title(self) -> str:
-        """Names the pod by what it requests."""
         return f"A program that {self.demand}"
 
     def complaints(self, reason: Reason) -> Sequence[str]:
@@ -192,7 +190,7 @@ def _of(system: Installation, measure: str) -> Decimal:
     return amount(agreed_sizes(system.profile).max[measure])
 
 
-def _bigger(measure: str) -> Callable[[Installation], list[Json]]:
+def _above_limit_range(measure: str) -> Callable[[Installation], list[Json]]:
     def sizes(system: Installation) -> list[Json]:
         figure = _of(system, measure) * _TOO_MUCH
         # CPU in millicores, memory in bytes.
@@ -202,7 +200,7 @@ def _bigger(measure: str) -> Callable[[Installation], list[Json]]:
     return sizes
 
 
-def _everything(system: Installation) -> list[Json]:
+def _above_quota(system: Installation) -> list[Json]:
     largest = agreed_sizes(system.profile).max
     number = math.floor(amount(system.profile.quota["limits.memory"]) / _of(system, "memory")) + 1
     return [{"limits": largest, "requests": largest}] * number
@@ -215,9 +213,13 @@ class _Demand:
 
 
 _DEMANDS: Mapping[str, _Demand] = {
-    "needs more memory than one instance may have": _Demand(_bigger("memory"), "maximum memory usage per Container"),
-    "needs more processor time than one instance may have": _Demand(_bigger("cpu"), "maximum cpu usage per Container"),
-    "needs more than the whole system may have": _Demand(_everything, "exceeded quota"),
+    "needs more memory than one instance may have": _Demand(
+        _above_limit_range("memory"), "maximum memory usage per Container"
+    ),
+    "needs more processor time than one instance may have": _Demand(
+        _above_limit_range("cpu"), "maximum cpu usage per Container"
+    ),
+    "needs more than the whole system may have": _Demand(_above_quota, "exceeded quota"),
     "does not say what it needs": _Demand(lambda _: [{}], ""),
 }
 
@@ -274,15 +276,12 @@ def _pod(name: str, run: str, sizes: Sequence[Json], image: str) -> Json:
 
 
 def has_left_nothing() -> ComplaintMatcher[AdmissionAttempt]:
-    """Matches when no pod was left behind."""
     return without_complaints(
         "nothing left behind", lambda seen: [f"{name} is left behind" for name in seen.left_behind]
     )
 
 
 def has_the_agreed_sizes(profile: Profile) -> ComplaintMatcher[AdmissionAttempt]:
-    """Matches when a pod without resources was given the profile's defaults."""
-
     def complaints(seen: AdmissionAttempt) -> list[str]:
         if seen.created is None:
             return [f"it was refused: {seen.refusal}"]

@@ -42,7 +42,7 @@ class Usage:
 
 def read(system: Installation) -> Usage:
     """Reads metrics before pods, so that a pod that has just started counts as missing instead of being overlooked."""
-    announced, figures, error = _announced(system), [], ""
+    announced, figures, error = _api_service_error(system), [], ""
     try:
         now = system.cluster.now()
         figures = [figure_of(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
@@ -51,14 +51,14 @@ def read(system: Installation) -> Usage:
     pods = system.cluster.list("pods", system.namespace)
     own = {pod.name for word in system.profile.entries for pod in system.parts.pods(word)}
     # Foreign pods may be idle, new or on a dead node. Metrics of a pod that does not exist stay in, as an error.
-    guests = {pod["metadata"]["name"] for pod in pods} - own
+    foreign = {pod["metadata"]["name"] for pod in pods} - own
     running = {
         pod["metadata"]["name"]: _containers(pod) for pod in pods if _is_running(pod) and pod["metadata"]["name"] in own
     }
-    return Usage(running, [one for one in figures if one.pod not in guests], announced, error)
+    return Usage(running, [one for one in figures if one.pod not in foreign], announced, error)
 
 
-def _announced(system: Installation) -> str:
+def _api_service_error(system: Installation) -> str:
     try:
         service = system.cluster.get("apiservices", _SERVICE)
     except NotFound:

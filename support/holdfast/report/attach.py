@@ -45,18 +45,15 @@ _TABLE_STYLE = (
 
 
 def attach(attachment: Attachment) -> None:
-    """Attaches a prepared attachment."""
     allure.attach(redact(attachment.body), attachment.name, _TYPES[attachment.kind])
 
 
 def attach_all(attachments: Iterable[Attachment]) -> None:
-    """Attaches several, in their order."""
     for attachment in attachments:
         attach(attachment)
 
 
 def attach_text(name: str, text: str) -> None:
-    """Attaches a plain text."""
     attach(Attachment(name, text))
 
 
@@ -95,7 +92,6 @@ def _show(fragment: str) -> None:
 
 
 def attach_table(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any]]) -> None:
-    """Attaches a table."""
     attach(table(name, headings, rows))
 
 

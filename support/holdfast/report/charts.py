@@ -77,7 +77,6 @@ class Span:
 
     @property
     def length(self) -> float:
-        """Seconds between the two."""
         return self.end - self.start
 
 

@@ -49,7 +49,7 @@ def collect(
     end = clock() + within
     found = [_events(cluster, namespace, since_s), _nodes(cluster)]
     pods, complaint = _pods(cluster, namespace, selectors)
-    found.append(complaint or _instances(pods))
+    found.append(complaint or _pod_table(pods))
     left_out: list[str] = []
     size = 0
     for container in _containers(pods):
@@ -135,7 +135,7 @@ def _pods(cluster: Cluster, namespace: str, selectors: Sequence[str]) -> tuple[l
     return [pods[name] for name in sorted(pods)], None
 
 
-def _instances(pods: Iterable[Json]) -> Attachment:
+def _pod_table(pods: Iterable[Json]) -> Attachment:
     rows = []
     for pod in pods:
         statuses = _statuses(pod)

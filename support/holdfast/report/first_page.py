@@ -209,7 +209,6 @@ def _served(answers: Sequence[Answers]) -> str:
 
 
 def _used(used: Used) -> str:
-    """Processor and memory of each part."""
     if not used.parts:
         return f"<p>Not measured: {_text(used.missing)}.</p>"
     heads = ("", "Processor cores, on average", "at most", "Memory, on average", "at most")

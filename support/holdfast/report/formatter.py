@@ -94,7 +94,6 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         _active = self
 
     def uri(self, _uri: str) -> None:
-        """A feature file begins."""
         self._begun = True
         self.listener.start_file()
 
@@ -106,7 +105,6 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
                 scenario.run = partial(self._run, scenario, scenario.run)
 
     def rule(self, rule: Any) -> None:
-        """A rule begins."""
         self._rule = rule
 
     def rule_finished(self) -> None:
@@ -115,12 +113,10 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self._rule = None
 
     def match(self, match: Any) -> None:
-        """A step begins."""
         if self.writes:
             super().match(match)
 
     def result(self, step: Any) -> None:
-        """A step is over."""
         tell_error(step)
         redact_statement(step)
         if self.writes:
@@ -133,7 +129,6 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self.listener.stop_feature()
 
     def close(self) -> None:
-        """The run is over."""
         global _active
         if self.writes:
             self._report_rest()

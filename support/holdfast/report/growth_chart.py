@@ -58,7 +58,6 @@ class GrowthChart:
 
 
 def growth_chart(chart: GrowthChart) -> str:
-    """The picture as SVG."""
     with _new_figure(_HEIGHT) as figure:
         grid = figure.add_gridspec(
             3, 1, height_ratios=[1, 1.1, 1], left=0.125, right=0.975, top=0.86, bottom=0.09, hspace=0.32

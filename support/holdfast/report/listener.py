@@ -68,12 +68,10 @@ class RedactingLogger(AllureFileLogger):
 
     @allure_commons.hookimpl
     def report_attached_data(self, body: str | bytes, file_name: str) -> None:
-        """Writes an attachment given as text or bytes."""
         super().report_attached_data(_shown(body, file_name), file_name)
 
     @allure_commons.hookimpl
     def report_attached_file(self, source: str, file_name: str) -> None:
-        """Copies an attachment that lies in a file."""
         if Path(file_name).suffix in _OPAQUE:
             super().report_attached_file(source, file_name)
         else:
@@ -190,7 +188,6 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             attachment.name = attachment.name.lstrip(".")  # the stock listener calls them ".text" and ".table"
 
     def stop_behave_step(self, step: Any) -> None:
-        """Closes the step that runs."""
         outcome = step_outcome(step)
         details = StatusDetails(message=outcome.message, trace=outcome.trace) if outcome.message else None
         self.logger.stop_step(self.current_step_uuid, stop=now(), status=outcome.status, statusDetails=details)
@@ -214,7 +211,6 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
 
     @allure_commons.hookimpl
     def attach_file(self, source: str, name: str, attachment_type: Any, extension: Any) -> None:
-        """The same for a file."""
         attach = self.logger.attach_file if self._inside() else self.logger.global_attach_file
         attach(uuid4(), source, name=name, attachment_type=attachment_type, extension=extension)
 

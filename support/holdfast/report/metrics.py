@@ -35,7 +35,6 @@ class Answers:
         return cls(who, when, seconds, found.pop(None, 0), {key: found[key] for key in found if key is not None})
 
     def attach(self) -> None:
-        """Attaches them to the running scenario."""
         attach_json(_NAME, asdict(self))
 
     @property
@@ -78,7 +77,6 @@ class Used:
     missing: str = ""
 
     def write(self, run_dir: Path) -> None:
-        """Leaves it in the folder of the run."""
         (run_dir / _USE).write_text(json.dumps(asdict(self)), encoding="utf-8")
 
 

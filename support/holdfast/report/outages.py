@@ -26,7 +26,6 @@ class Outage:
     risk: str = ""  # settings that allow more than was promised
 
     def attach(self) -> None:
-        """Attaches it to the running step."""
         attach_json(_NAME, asdict(self))
 
 

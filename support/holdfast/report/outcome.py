@@ -67,10 +67,10 @@ class CleanUpErrors:
         return taken
 
 
-def is_told(error: BaseException | None) -> bool:
+def is_self_explanatory(error: BaseException | None) -> bool:
     """Whether it is one of holdfast's own errors, whose message is complete without a stack trace."""
     if isinstance(error, CleanUpFailed):
-        return is_told(error.__cause__)
+        return is_self_explanatory(error.__cause__)
     return type(error).__module__.startswith("holdfast") and not isinstance(error, AssertionError)
 
 
@@ -79,7 +79,7 @@ def text_of(error: BaseException) -> str:
     words = str(error).strip()
     if isinstance(error, AssertionError):
         return words or _SILENT_CHECK
-    if is_told(error) and words:
+    if is_self_explanatory(error) and words:
         return words
     return f"{type(error).__name__}: {words}" if words else type(error).__name__
 
@@ -90,7 +90,7 @@ def message_of(error: BaseException) -> str:
         return text_of(error)
     if isinstance(error, KeyboardInterrupt):
         return STOPPED
-    return f"Not judged: {text_of(error)}" if is_told(error) else f"{NOT_JUDGED}\n{text_of(error)}"
+    return f"Not judged: {text_of(error)}" if is_self_explanatory(error) else f"{NOT_JUDGED}\n{text_of(error)}"
 
 
 def tell_error(statement: Any) -> None:
@@ -100,16 +100,16 @@ def tell_error(statement: Any) -> None:
     erred = statement.status.name == "error" or (statement.status.name == "hook_error" and isinstance(error, Refusal))
     if statement.type == "step" and erred and isinstance(error, Exception):
         statement.error_message = f"{message_of(error)}\n{trace_of(error, _traceback(statement))}".rstrip()
-    if error is not None and is_told(error):
+    if error is not None and is_self_explanatory(error):
         statement.exc_traceback = None  # JUnit would show it
 
 
 def trace_of(error: BaseException | None, where: TracebackType | None = None) -> str:
     """The whole stack trace, with the errors that led to this one, without the lines of behave itself.
 
-    Empty for an error that its words tell completely.
+    Empty for an error whose message is complete without it.
     """
-    if error is None or is_told(error):
+    if error is None or is_self_explanatory(error):
         return ""
     told = traceback.TracebackException(type(error), error, where or error.__traceback__)
     chain: list[traceback.TracebackException | None] = [told]
@@ -227,7 +227,7 @@ def _hook_outcome(entity: Any) -> Outcome:
     more = text.split("\n", 1)[1:] if "\nHOOK-ERROR" in text else []
     what = "What follows it failed." if hook.startswith("after_") else "Not judged: it could not be prepared."
     lines = [what, f"In {hook}: {text_of(error)}", *more]
-    if is_told(error) and not isinstance(error, CleanUpFailed):
+    if is_self_explanatory(error) and not isinstance(error, CleanUpFailed):
         lines = [message_of(error), f"In {hook}.", *more]
     return Outcome(BROKEN, "\n".join(lines), trace, error)
 

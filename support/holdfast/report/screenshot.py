@@ -74,7 +74,6 @@ class Page:
         return str(self.evaluate(f"{_BODIES}.map(body => body.innerText).join('\\n')"))
 
     def wait_for_image(self, name: str) -> None:
-        """Waits until the image of that name is drawn."""
         shown = f"i => i.alt === {json.dumps(name)} && i.naturalWidth > 0"
         self.wait_for(f"{_BODIES}.some(body => [...body.querySelectorAll('img')].some({shown}))")
 
@@ -93,7 +92,6 @@ class Page:
         return base64.b64decode(self._command("Page.captureScreenshot", format="png")["data"])
 
     def close(self) -> None:
-        """Lets go of the page."""
         self._socket.close()
 
     def _command(self, method: str, **parameters: Any) -> dict[str, Any]:
@@ -147,7 +145,6 @@ def _address(port: int) -> str:
 
 
 def main(arguments: list[str]) -> int:
-    """Makes the picture; see the head of this module."""
     if len(arguments) not in (2, 3):
         sys.stderr.write(f"{__doc__}\n")
         return int(ExitCode.USAGE)

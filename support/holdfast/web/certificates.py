@@ -23,15 +23,15 @@ from holdfast.report.attach import attach_table
 from holdfast.scenario.installation import Installation
 from holdfast.web.generic_system import GenericSystem
 from holdfast.web.ingress import ingresses_of, unserved_ingresses
-from holdfast.web.observer_blocked import refuse_if_shut_out
+from holdfast.web.observer_blocked import refuse_if_blocked
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]+-----END CERTIFICATE-----", re.ASCII)
 _HTTPS = 443
 _HANDSHAKES = 20  # per address: one of two pods with a different certificate is missed once in a million
 _HANDSHAKE_S = 5.0  # seconds, as for any short answer
 _NO_ISSUER = (2, 18, 19, 20, 21)  # OpenSSL verify codes for a chain that ends at no known CA
-_OTHER_NAME = 62  # hostname mismatch
-_SHOWN = 3  # names of a certificate
+_HOSTNAME_MISMATCH = 62  # hostname mismatch
+_NAMES_SHOWN = 3  # names of a certificate
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,11 +85,11 @@ def look(system: Installation) -> Certificates:
     site = system.profile.site
     if not isinstance(system, GenericSystem) or not site.https_address:
         raise Unknown(f"{site.url} is no https address of a website, so it has no certificate")
-    authorities = "\n".join([*_PEM.findall(certifi.contents()), *_private(system)])
+    authorities = "\n".join([*_PEM.findall(certifi.contents()), *_private_ca(system)])
     told = [(name, one) for name, way in system.ways.items() for one in _handshakes(system, way.base, authorities)]
     silent = [(name, one["error"]) for name, one in told if one.get("connected") is False and "distrust" not in one]
     if len(silent) == len(told):
-        refuse_if_shut_out(system, [Answer("GET", "/", 0, error=f"not connected: {error}") for _, error in silent])
+        refuse_if_blocked(system, [Answer("GET", "/", 0, error=f"not connected: {error}") for _, error in silent])
     shown = [_shown(system, name, one) for name, one in told if (name, one.get("error")) not in silent]
     rows = [
         (one.entrance, _described(link), f"{link.not_valid_after_utc:%Y-%m-%d}") for one in shown for link in one.chain
@@ -108,7 +108,7 @@ def _handshakes(system: Installation, base: str, authorities: str) -> list[Mappi
     for name in [site.hostname, *longer]:
         question = {**asked, "name": name, "authorities": authorities}
         seen: list[Mapping[str, Any]] = system.observer.ask_several([question], 1, _HANDSHAKE_S)[0]["seen"]
-        if not any(one.get("code") == _OTHER_NAME for one in seen):
+        if not any(one.get("code") == _HOSTNAME_MISMATCH for one in seen):
             break
     return seen
 
@@ -122,7 +122,7 @@ def _shown(system: Installation, entrance: str, told: Mapping[str, Any]) -> Show
     return Shown(entrance, chain, distrust)
 
 
-def _private(system: Installation) -> list[str]:
+def _private_ca(system: Installation) -> list[str]:
     """The certificates of the profile's private CA. Raises Unknown when they cannot be read."""
     place = system.profile.site.authority
     if not place:
@@ -186,6 +186,6 @@ def _dates(certificate: x509.Certificate, place: int, now: datetime, days: int) 
 def _described(certificate: x509.Certificate) -> str:
     listed = [one.value for one in certificate.extensions if isinstance(one.value, x509.SubjectAlternativeName)]
     names = [str(name.value) for one in listed for name in one]
-    named = ", ".join(names[:_SHOWN]) + (", ..." if names[_SHOWN:] else "")
+    named = ", ".join(names[:_NAMES_SHOWN]) + (", ..." if names[_NAMES_SHOWN:] else "")
     subject = named or f"{certificate.subject.rfc4514_string()} without subjectAltName"
     return f"for {subject}, issued by {certificate.issuer.rfc4514_string()}"

@@ -19,12 +19,12 @@ _MEGABYTE = 2**20
 # Prometheus process metrics: title, divisor, unit and slack. A value may grow by 10 %, or by the slack, which covers
 # a few more concurrent requests.
 MEMORY, _GROWTH = "process_resident_memory_bytes", 0.1
-_NEEDS = {
+_RESOURCES = {
     MEMORY: ("memory", _MEGABYTE, " MB", 8),
     "process_open_fds": ("connections and files", 1, "", 20),
     "process_threads": ("threads", 1, "", 8),
 }
-_BEGUN = "process_start_time_seconds"
+_START_TIME = "process_start_time_seconds"
 _SETTLED = 0.1  # share of the duration after which the pods count as warmed up
 _LONGEST_S = 780.0  # probes stop by themselves after 900 s, which includes their start and end
 
@@ -56,7 +56,7 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     wait_until(world, begun + seconds, "The customers do not go on")
     seen = Endurance(early, _read(system))
     rows = [
-        (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _needs(seen)
+        (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _resources(seen)
     ]
     attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
     return seen
@@ -68,10 +68,10 @@ def _read(system: Installation) -> MetricsByPod:
     return {name: figures for name, figures in told.items() if MEMORY in figures}
 
 
-def _needs(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
+def _resources(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
     """Yields pod, resource, unit, first value, last value and slack for each metric that is in both readings."""
     for name in sorted(seen.early.keys() & seen.late.keys()):
-        for figure, (what, size, unit, slack) in _NEEDS.items():
+        for figure, (what, size, unit, slack) in _RESOURCES.items():
             if figure in seen.early[name] and figure in seen.late[name]:
                 yield name, what, unit, seen.early[name][figure] / size, seen.late[name][figure] / size, slack
 
@@ -82,10 +82,14 @@ def needs_no_more() -> ComplaintMatcher[Endurance]:
     def complaints(seen: Endurance) -> list[str]:
         if not seen.early:
             raise Unknown(f"no pod exports its memory use ({MEMORY})")
-        same = {name for name, late in seen.late.items() if late.get(_BEGUN) == seen.early.get(name, {}).get(_BEGUN)}
+        same = {
+            name
+            for name, late in seen.late.items()
+            if late.get(_START_TIME) == seen.early.get(name, {}).get(_START_TIME)
+        }
         return [f"{name} was restarted or replaced" for name in seen.early.keys() - same] + [
             f"{name} needs more {what} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
-            for name, what, unit, first, last, slack in _needs(seen)
+            for name, what, unit, first, last, slack in _resources(seen)
             if last - first > max(slack, _GROWTH * first)
         ]
 

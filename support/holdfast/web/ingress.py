@@ -32,7 +32,7 @@ def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = Fals
     return [told for one in ingresses if (told := without_controller(one, classes, pods))]
 
 
-def unknown_at_entrance(system: Installation, pages: Iterable[Answer]) -> list[str]:
+def unserved_host(system: Installation, pages: Iterable[Answer]) -> list[str]:
     """The unserved Ingresses, if a response is what a controller gives for an unknown host (404 or none)."""
     unknown = any(page.status in (0, 404) for page in pages)
     return unserved_ingresses(system, system.profile.site, guessing=True) if unknown else []

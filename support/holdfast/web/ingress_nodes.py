@@ -15,13 +15,13 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.services import unheard
 from holdfast.scenario.workloads import all_pods
 from holdfast.web.generic_system import GenericSystem
-from holdfast.web.ingress import unknown_at_entrance
-from holdfast.web.observer_blocked import refuse_if_shut_out
+from holdfast.web.ingress import unserved_host
+from holdfast.web.observer_blocked import refuse_if_blocked
 from holdfast.web.visitors import open_page, wrong_with
 
 # Requests per address and backend pod: one faulty pod is missed once in e^10 = 22,000.
-_VISITS_EACH = 10
-_MOST_VISITS = 100  # it is a quick check
+_REQUESTS_PER_POD = 10
+_MAX_REQUESTS = 100  # it is a quick check
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +34,7 @@ class Visits(Answers):
     causes: Callable[[], Sequence[str]]  # asked only when something was wrong
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """See Answers: the right page through each entrance, in time."""
+        """See Answers: the right page at each ingress address, in time."""
         found = [] if self.pages else ["no request was sent"]
         for entrance, page in self.pages.items():
             if wrong := wrong_with(page, self.site):
@@ -53,9 +53,9 @@ def visit(system: Installation) -> Visits:
         raise Unknown(f"{system.profile.title} has its own binding, which cannot request its page per address")
     site = system.profile.site
     behind = [len({one.ip for one in system.addresses.arrivals(service)}) for service in _services(system)]
-    times = min(_MOST_VISITS, _VISITS_EACH * max([1, *behind]))
+    times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *behind]))
     pages = {name: _worst(way, site, times) for name, way in system.ways.items()}
-    refuse_if_shut_out(system, pages.values())
+    refuse_if_blocked(system, pages.values())
     return Visits(site, pages, lambda: _causes(system, pages.values()))
 
 
@@ -77,11 +77,11 @@ def _services(system: Installation) -> list[str]:
 
 
 def _causes(system: Installation, pages: Collection[Answer]) -> list[str]:
-    found = [*unknown_at_entrance(system, pages), *_nobody_listens(system), *_strangers(system)]
+    found = [*unserved_host(system, pages), *_dead_services(system), *_foreign_pods(system)]
     return found or (_policies(system) if any(not page.status for page in pages) else [])
 
 
-def _strangers(system: Installation) -> list[str]:
+def _foreign_pods(system: Installation) -> list[str]:
     own = {pod.name for pod in all_pods(system)}
     return [
         f"the Service {service} also leads to pod {pod}, which the profile does not know"
@@ -101,7 +101,7 @@ def _policies(system: Installation) -> list[str]:
     ]
 
 
-def _nobody_listens(system: Installation) -> list[str]:
+def _dead_services(system: Installation) -> list[str]:
     """Services of the website that have no endpoints, or whose target port refuses connections."""
     called = {service: system.addresses.arrivals(service) for service in _services(system)}
     nowhere = [

@@ -100,10 +100,10 @@ def _texts(system: Installation, body: Json, needed: bool) -> Iterator[str]:
 def parsed(line: str) -> Mapping[str, Any]:
     """The fields of a line; empty when it is no JSON object."""
     try:
-        told = json.loads(line)
+        record = json.loads(line)
     except ValueError:
         return {}
-    return told if isinstance(told, dict) else {}
+    return record if isinstance(record, dict) else {}
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,10 +124,10 @@ def follow(system: Installation, day: LoggedDay) -> FollowedRequests:
     traced = False
     for log in (one for one in read_logs(system, day.format) if one.own):
         for line in log.lines():
-            told = parsed(line)
-            traced = traced or told.get("trace_id") == day.trace
-            if what := by_id.get(str(told.get("request_id"))):
-                known[what].setdefault(log.part, set()).add(str(told.get("event")))
+            record = parsed(line)
+            traced = traced or record.get("trace_id") == day.trace
+            if what := by_id.get(str(record.get("request_id"))):
+                known[what].setdefault(log.part, set()).add(str(record.get("event")))
     return FollowedRequests(known, traced)
 
 
@@ -137,7 +137,6 @@ def follower_of(system: Installation, day: LoggedDay) -> Callable[[Deadline], Fo
 
 
 def can_be_followed(day: LoggedDay) -> ComplaintMatcher[FollowedRequests]:
-    """Matches when every service that has to do with a request knows it by its ID."""
     titles = day.format.titles
 
     def complaints(found: FollowedRequests) -> list[str]:
@@ -186,24 +185,24 @@ def have_the_agreed_fields(day: LoggedDay) -> ComplaintMatcher[Sequence[Containe
     return without_complaints("every line with the agreed fields", complaints)
 
 
-_BEGINNING = 20  # characters of a line that are quoted
+_QUOTED = 20  # characters of a line that are quoted
 
 
 def _wrong_fields(agreed: LogFormat, log: ContainerLog, line: str, version: str, service: str) -> list[str]:
     if log.part in agreed.other_lines and agreed.other_lines[log.part].match(line):
         return []
-    told, name = parsed(line), log.title
-    if not told:
-        return [f"a line of {name} is no JSON object, it begins with {line.split()[0][:_BEGINNING]!r}"]
-    wanted = [*agreed.fields, *agreed.further_fields(log.part, str(told.get("event")))]
-    found = [f"{name}: a line {told.get('event')} lacks {key}" for key in wanted if key not in told]
+    record, name = parsed(line), log.title
+    if not record:
+        return [f"a line of {name} is no JSON object, it begins with {line.split()[0][:_QUOTED]!r}"]
+    wanted = [*agreed.fields, *agreed.further_fields(log.part, str(record.get("event")))]
+    found = [f"{name}: a line {record.get('event')} lacks {key}" for key in wanted if key not in record]
     truths = {"pod": log.pod, "service": service, "version": version}
-    found += [f"{name}: {key} is not {value}" for key, value in truths.items() if value and told.get(key) != value]
-    found += [] if told.get("level") in agreed.levels else [f"{name}: {told.get('level')} is no level"]
-    return found + ([] if _is_moment(told.get("ts")) else [f"{name}: a line without a timestamp with time zone"])
+    found += [f"{name}: {key} is not {value}" for key, value in truths.items() if value and record.get(key) != value]
+    found += [] if record.get("level") in agreed.levels else [f"{name}: {record.get('level')} is no level"]
+    return found + ([] if _is_timestamp(record.get("ts")) else [f"{name}: a line without a timestamp with time zone"])
 
 
-def _is_moment(text: Any) -> bool:
+def _is_timestamp(text: Any) -> bool:
     try:
         return datetime.fromisoformat(str(text)).tzinfo is not None
     except ValueError:

@@ -15,7 +15,7 @@ from holdfast.scenario.workloads import Pod
 
 _LINE = re.compile(r"^(?P<name>[a-zA-Z_:][\w:]*)(?:\{(?P<labels>.*)\})? (?P<value>\S+)$")
 _LABEL = re.compile(r'(\w+)="((?:[^"\\]|\\.)*)"')
-_READINGS = 3  # consecutive scrapes per pod: each may hit a different worker process
+_SCRAPES = 3  # consecutive scrapes per pod: each may hit a different worker process
 _TOTAL = ("_total", "_count", "_bucket", "_sum")  # suffixes of monotonic series
 
 Reading = Mapping[tuple[str, str], float]  # counter and its labels
@@ -46,12 +46,12 @@ def read_series(text: str) -> Reading:
 def figures_of(system: Installation, part: str, pod: Pod) -> Mapping[str, float]:
     """A pod's metrics by name, summed over their labels. Raises Unknown when the scrape fails."""
     found: Counter[str] = Counter()
-    for match in filter(None, map(_LINE.match, _page(system, part, pod).splitlines())):
+    for match in filter(None, map(_LINE.match, _scrape(system, part, pod).splitlines())):
         found[match["name"]] += float(match["value"])  # type: ignore[assignment]
     return found
 
 
-def _page(system: Installation, part: str, pod: Pod) -> str:
+def _scrape(system: Installation, part: str, pod: Pod) -> str:
     answer = system.instance(pod, part).send("GET", "/metrics")
     if answer.status != 200:
         raise Unknown(f"the counters of {pod.name} cannot be read: {answer}")
@@ -59,7 +59,6 @@ def _page(system: Installation, part: str, pod: Pod) -> str:
 
 
 def labels_of(text: str) -> Mapping[str, str]:
-    """The labels of one counter."""
     return dict(_LABEL.findall(text))
 
 
@@ -102,7 +101,7 @@ def read_while(system: Installation, part: str, work: Iterable[object]) -> Mappi
     readings: dict[str, list[Reading]] = {pod.name: [] for pod in pods}
     for _ in chain([None], work, [None]):
         for pod in pods:
-            readings[pod.name] += [read_text(_page(system, part, pod)) for _ in range(_READINGS)]
+            readings[pod.name] += [read_text(_scrape(system, part, pod)) for _ in range(_SCRAPES)]
     now = system.parts.ready_pods(part)
     if {(pod.uid, pod.restarts) for pod in now} != {(pod.uid, pod.restarts) for pod in pods}:
         raise Unknown(f"pods of the {part} were replaced or restarted while their counters were compared")
@@ -110,8 +109,6 @@ def read_while(system: Installation, part: str, work: Iterable[object]) -> Mappi
 
 
 def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
-    """Matches counters that have risen by exactly what was served."""
-
     def complaints(counted: CountedTraffic) -> list[str]:
         if not counted.readings:
             raise Unknown("no pod was ready to be scraped")
@@ -126,8 +123,6 @@ def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
 
 
 def never_go_back() -> ComplaintMatcher[CountedTraffic]:
-    """Matches when no counter of any pod decreased or disappeared between scrapes."""
-
     def complaints(counted: CountedTraffic) -> list[str]:
         found = []
         for pod, all_ in counted.readings.items():

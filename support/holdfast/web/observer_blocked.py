@@ -23,25 +23,25 @@ _ROLE = {"holdfast.dev/role": "observer"}
 _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
 _RULE = f"{{from: [{{namespaceSelector: {{matchLabels: {{{_NAME}: {NAMESPACE}}}}}}}]}}"  # that lets the observer in
 _SIDECARS = ("istio-proxy", "linkerd-proxy")
-_AGAIN = 10  # retries per ingress address: a single response shows that the observer gets in
+_RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
 _CUT = re.compile(r"reset|line was cut", re.IGNORECASE)  # as a mesh that demands mutual TLS ends a plain connection
 _DROPPED = re.compile(r"not connected: (time is over|.*(unreachable|no route|\[Errno (101|113)\]))", re.IGNORECASE)
 _UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
 
 
-def refuse_if_shut_out(system: GenericSystem, pages: Collection[Answer]) -> None:
+def refuse_if_blocked(system: GenericSystem, pages: Collection[Answer]) -> None:
     """Raises Unknown with the remedy when these responses, one per address, suggest that only the observer is blocked.
 
     A Service without endpoints or an Ingress without a controller fails real clients, too, and is left to the caller.
     """
     site = system.profile.site
-    if not pages or any(map(_got_in, pages)) or _leads_nowhere(system):
+    if not pages or any(map(_got_in, pages)) or _has_no_endpoints(system):
         return
     silent = not any(page.status for page in pages)
     why = (_by_policy(system) if silent else "") or _by_mesh(system, pages)
     if silent and not why and not unserved_ingresses(system, site):
-        why = _on_the_way(system, pages)
-    again = [Call("GET", site.page)] * _AGAIN
+        why = _by_network(system, pages)
+    again = [Call("GET", site.page)] * _RETRIES
     if why and not any(_got_in(page) for way in system.ways.values() for page in way.send_all(again)):
         raise Unknown(f"The observer cannot get to {site.url}, so nothing is known of its customers.\n{why}")
 
@@ -52,7 +52,7 @@ def _got_in(page: Answer) -> bool:
     return bool(page.status) and not (page.status == 403 and by_sidecar)
 
 
-def _leads_nowhere(system: Installation) -> bool:
+def _has_no_endpoints(system: Installation) -> bool:
     name = system.profile.site.service
     if not name:
         return False
@@ -62,24 +62,24 @@ def _leads_nowhere(system: Installation) -> bool:
 
 def _by_policy(system: Installation) -> str:
     """A NetworkPolicy that blocks only the observer. One behind an ingress controller blocks real clients, too."""
-    for pod in _asked(system):
-        ruling = _ruling(system.cluster.list("networkpolicies", system.namespace), "Ingress", _of(pod))
-        rules = [rule for one in ruling for rule in one["spec"].get("ingress") or []]
-        if ruling and not any(_admits_observer(system, rule) for rule in rules):
+    for pod in _endpoint_pods(system):
+        chosen = _selecting(system.cluster.list("networkpolicies", system.namespace), "Ingress", _labels(pod))
+        rules = [rule for one in chosen for rule in one["spec"].get("ingress") or []]
+        if chosen and not any(_admits_observer(system, rule) for rule in rules):
             return (
-                f"The NetworkPolicy {_names(ruling)} in {system.namespace} does not let it in. Add one with the same "
+                f"The NetworkPolicy {_names(chosen)} in {system.namespace} does not let it in. Add one with the same "
                 f"podSelector and `ingress: [{_RULE}]`."
             )
     with contextlib.suppress(ApiError):  # this RBAC permission is optional
-        ruling = _ruling(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _ROLE)
-        if ruling and not any(not rule for one in ruling for rule in one["spec"].get("egress") or []):
+        chosen = _selecting(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _ROLE)
+        if chosen and not any(not rule for one in chosen for rule in one["spec"].get("egress") or []):
             return (
-                f"The NetworkPolicy {_names(ruling)} in {NAMESPACE} limits its egress. Add one with `egress: [{{}}]`."
+                f"The NetworkPolicy {_names(chosen)} in {NAMESPACE} limits its egress. Add one with `egress: [{{}}]`."
             )
     return ""
 
 
-def _asked(system: Installation) -> list[Json]:
+def _endpoint_pods(system: Installation) -> list[Json]:
     """The pods that the observer connects to directly: the Service's endpoints, if the URL is a Service."""
     name = system.profile.site.service
     behind = {one.ip for one in system.addresses.arrivals(name)} if name else set()
@@ -87,7 +87,7 @@ def _asked(system: Installation) -> list[Json]:
     return [pod for pod in pods if pod.get("status", {}).get("podIP") in behind]
 
 
-def _ruling(policies: Collection[Json], way: str, labels: Json) -> list[Json]:
+def _selecting(policies: Collection[Json], way: str, labels: Json) -> list[Json]:
     chosen = [one for one in policies if selects(one["spec"].get("podSelector", {}), labels)]
     return [one for one in chosen if way in one["spec"].get("policyTypes", ["Ingress"])]
 
@@ -101,11 +101,11 @@ def _admits_observer(system: Installation, rule: Json) -> bool:
     if not rule.get("from"):
         return True
     home = system.cluster.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}
-    observers = [pod for pod in system.cluster.list("pods", NAMESPACE) if selects({"matchLabels": _ROLE}, _of(pod))]
+    observers = [pod for pod in system.cluster.list("pods", NAMESPACE) if selects({"matchLabels": _ROLE}, _labels(pod))]
     return any(_is_peer(peer, pod, {**home, _NAME: NAMESPACE}) for peer in rule["from"] for pod in observers)
 
 
-def _of(pod: Json) -> Json:
+def _labels(pod: Json) -> Json:
     return pod["metadata"].get("labels") or {}
 
 
@@ -115,11 +115,13 @@ def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
         inside = [ip_address(address) in ip_network(one, strict=False) for one in ranges] if address else []
         return inside[:1] == [True] and not any(inside[1:])
     spaces = peer.get("namespaceSelector")  # without one, it means pods of the policy's own namespace
-    return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, _of(pod))
+    return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, _labels(pod))
 
 
 def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
-    specs = [pod["spec"] for pod in _asked(system) if all(page.status or _CUT.search(page.error) for page in pages)]
+    specs = [
+        pod["spec"] for pod in _endpoint_pods(system) if all(page.status or _CUT.search(page.error) for page in pages)
+    ]
     names = {one["name"] for spec in specs for one in [*spec["containers"], *spec.get("initContainers", [])]}
     if sidecar := next((name for name in _SIDECARS if name in names), ""):
         return (
@@ -129,7 +131,7 @@ def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
     return ""
 
 
-def _on_the_way(system: Installation, pages: Collection[Answer]) -> str:
+def _by_network(system: Installation, pages: Collection[Answer]) -> str:
     """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
     site = system.profile.site
     if not site.service and all(_UNRESOLVED.search(page.error) for page in pages):

@@ -24,7 +24,7 @@ _TRIED, _NEVER = "tried1", "never1"  # replace the six-digit sequence number, so
 _DONE = (200, 201, 202, 204)  # statuses that acknowledge a write
 _GONE = (*_DONE, 404, 410)  # statuses that acknowledge a delete
 _AT_ONCE = 8  # concurrent requests: reading back must not be a load test
-_PIECE = 200  # requests per batch
+_BATCH = 200  # requests per batch
 _SHOWN_S = 10.0  # until an acknowledged write must be visible
 
 
@@ -55,9 +55,9 @@ class Written:
         if answer.status not in _DONE or (self.template.id and answer.told(self.template.id) is None):
             why = cause_of(answer) if answer.status not in _DONE else f"the answer has no {self.template.id}"
             raise Unknown(f"a write fails before any fault is injected: {call.path}: {why}")
-        tried = str(answer.told(self.template.id)) if self.template.id else self._made(_TRIED)
-        nobody = self._made(_NEVER)
-        never = self._sights(self._send("GET", [self.template.read.replace(_NAME, nobody)])[0], nobody)
+        tried = str(answer.told(self.template.id)) if self.template.id else self._own_name(_TRIED)
+        nobody = self._own_name(_NEVER)
+        never = self._occurrences(self._send("GET", [self.template.read.replace(_NAME, nobody)])[0], nobody)
 
         def complaints(once: int) -> list[str]:
             return [] if once > never else [f"{self.template.read} shows it as often as a name that was never written"]
@@ -65,7 +65,7 @@ class Written:
         shown: ComplaintMatcher[int] = without_complaints("what was written", complaints)
         reason = "Something that was just confirmed cannot be found again, and nothing was broken on purpose"
         try:
-            once = eventually(lambda _: self._sights(self._read([tried])[0], tried), shown, _SHOWN_S, reason)
+            once = eventually(lambda _: self._occurrences(self._read([tried])[0], tried), shown, _SHOWN_S, reason)
         except Broken as broken:
             raise Unknown(str(broken)) from broken  # it may be the profile that is wrong
         return replace(self, once=once, never=never, tried=tried)
@@ -74,7 +74,7 @@ class Written:
         """Each attempt as often as the website shows it. Raises Unknown when a page cannot be read."""
         known = [(attempt, name) for attempt in attempts if (name := self._name(attempt))]
         for (attempt, name), answer in zip(known, self._read([name for _, name in known]), strict=True):
-            times = (self._sights(answer, name) - self.never) // (self.once - self.never)
+            times = (self._occurrences(answer, name) - self.never) // (self.once - self.never)
             yield from [StoredRow(attempt.probe, attempt.seq, attempt.checksum)] * times
 
     def remove(self, attempts: Sequence[Attempt]) -> None:
@@ -88,16 +88,16 @@ class Written:
 
     def _call(self, number: str) -> Call:
         """The request that writes the record with this number."""
-        name, template = self._made(number), self.template
+        name, template = self._own_name(number), self.template
         body = json.loads(json.dumps(template.body).replace(_NAME, name))
         return Call(template.method, template.path.replace(_NAME, name), body)
 
-    def _made(self, number: str) -> str:
+    def _own_name(self, number: str) -> str:
         return f"{self.ledger}-{number}"
 
     def _name(self, attempt: Attempt) -> str:
         """The record's name; empty when the website assigns IDs and did not return one."""
-        return attempt.facts.get("id", "") if self.template.id else self._made(f"{attempt.seq:06d}")
+        return attempt.facts.get("id", "") if self.template.id else self._own_name(f"{attempt.seq:06d}")
 
     def _read(self, names: Sequence[str]) -> Sequence[Answer]:
         """The page of each record; a shared URL is fetched once."""
@@ -110,10 +110,10 @@ class Written:
 
     def _send(self, method: str, paths: Sequence[str], at_once: int = _AT_ONCE) -> list[Answer]:
         calls = [Call(method, path) for path in paths]
-        pieces = [calls[start : start + _PIECE] for start in range(0, len(calls), _PIECE)]
+        pieces = [calls[start : start + _BATCH] for start in range(0, len(calls), _BATCH)]
         return [answer for piece in pieces for answer in self.way.send_all(piece, at_once)]
 
-    def _sights(self, answer: Answer, name: str) -> int:
+    def _occurrences(self, answer: Answer, name: str) -> int:
         """Occurrences of a name in a page. An assigned ID may occur by chance, so any 200 counts once."""
         if answer.status != 200:  # the only status of a page
             return 0

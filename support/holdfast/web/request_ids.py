@@ -17,17 +17,15 @@ from holdfast.web.request_logs import know_every_question, read_request_logs
 
 _ID_HEADERS = ("x-request-id", "x-correlation-id")
 _RECENT_S = 120  # of log that are read: a scenario's requests are younger
-_TELLING = 40  # leading characters of an ID that are searched for: a log may truncate it
+_PREFIX = 40  # leading characters of an ID that are searched for: a log may truncate it
 
 
 def keep_their_numbers() -> ComplaintMatcher[Requests]:
-    """Matches when each response echoes the IDs of its request."""
-
     def complaints(asked: Requests) -> list[str]:
         wrong = [
             f"{answer.path}: {name} is {told or 'missing'} instead of {answer.sent_id}"
             for answer in asked.answers
-            for name, told in _told(answer).items()
+            for name, told in _ids_of(answer).items()
             if told != answer.sent_id
         ]
         return wrong if asked.answers else ["no request was sent"]
@@ -36,13 +34,11 @@ def keep_their_numbers() -> ComplaintMatcher[Requests]:
 
 
 def get_new_numbers() -> ComplaintMatcher[Requests]:
-    """Matches when each response has IDs other than those sent."""
-
     def complaints(asked: Requests) -> list[str]:
         wrong = [
-            f"{answer.path}: {name} is {told[:_TELLING] or 'missing'}"
+            f"{answer.path}: {name} is {told[:_PREFIX] or 'missing'}"
             for answer in asked.answers
-            for name, told in _told(answer).items()
+            for name, told in _ids_of(answer).items()
             if told in ("", answer.sent_id)
         ]
         return wrong if asked.answers else ["no request was sent"]
@@ -50,7 +46,7 @@ def get_new_numbers() -> ComplaintMatcher[Requests]:
     return without_complaints("new request IDs in each response", complaints)
 
 
-def _told(answer: Answer) -> Mapping[str, str]:
+def _ids_of(answer: Answer) -> Mapping[str, str]:
     return {name: answer.headers.get(name, "") for name in _ID_HEADERS}
 
 
@@ -81,7 +77,7 @@ def _read(system: Installation) -> Mapping[str, str]:
 
 def hold_none_of(numbers: Collection[str]) -> ComplaintMatcher[Mapping[str, str]]:
     """Matches logs without these IDs in any encoding."""
-    forms = {form for number in numbers for form in spellings(number[:_TELLING])}
+    forms = {form for number in numbers for form in spellings(number[:_PREFIX])}
 
     def complaints(logs: Mapping[str, str]) -> list[str]:
         if not forms or not any(logs.values()):

@@ -79,8 +79,6 @@ def open_as_customers(system: Installation, number: int, host: str = "") -> Cust
 
 
 def find_nobody() -> ComplaintMatcher[CustomerRequests]:
-    """Matches when every response is a 404."""
-
     def complaints(asked: CustomerRequests) -> list[str]:
         found = [str(answer) for answer in asked.answers if answer.status != 404]
         return found if asked.answers else ["no request was sent"]
@@ -150,8 +148,6 @@ def _request_ids(text: str) -> list[str]:
 
 
 def know_every_question() -> ComplaintMatcher[RequestLogs]:
-    """Matches when each workload logged every request."""
-
     def complaints(logs: RequestLogs) -> list[str]:
         found = []
         for part in logs.by_pod:
@@ -165,8 +161,6 @@ def know_every_question() -> ComplaintMatcher[RequestLogs]:
 
 
 def every_instance_served() -> ComplaintMatcher[RequestLogs]:
-    """Matches when every ready pod logged at least one of the requests."""
-
     def complaints(logs: RequestLogs) -> list[str]:
         found = [f"{part} has no ready pod" for part, pods in logs.by_pod.items() if not pods]
         idle = [pod for pods in logs.by_pod.values() for pod, ids in pods.items() if not ids]
@@ -176,8 +170,6 @@ def every_instance_served() -> ComplaintMatcher[RequestLogs]:
 
 
 def know_no_question() -> ComplaintMatcher[RequestLogs]:
-    """Matches when no pod logged any of the requests."""
-
     def complaints(logs: RequestLogs) -> list[str]:
         return [f"{part} has logged the request" for part in logs.by_pod if logs.known_to(part)]
 

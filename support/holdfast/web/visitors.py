@@ -16,8 +16,8 @@ from holdfast.observer.ledger import StoredRow
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec
 from holdfast.profiles.model import Web
 from holdfast.scenario.traffic import DENSE, LONGEST_S, THROUGH, Traffic, new_ledger
-from holdfast.web.ingress import unknown_at_entrance
-from holdfast.web.observer_blocked import refuse_if_shut_out
+from holdfast.web.ingress import unserved_host
+from holdfast.web.observer_blocked import refuse_if_blocked
 from holdfast.web.read_back import Written, try_out
 
 if TYPE_CHECKING:  # avoids an import cycle
@@ -32,7 +32,7 @@ _ENTRANCE_RATE = 10.0  # requests per second at each ingress address
 # Seconds that a slow request takes to send. At the usual rate about 25 are in flight, so every pod has one when it
 # gets SIGTERM; fast requests hit that moment only by chance.
 _SLOW_LINE_S = 0.5
-_HOPS = 5  # redirects that are followed
+_REDIRECTS = 5  # redirects that are followed
 _MOVED = (301, 302, 303, 307, 308)
 _BROWSER = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
 
@@ -66,14 +66,14 @@ class Visitors(Traffic):
     def request(self) -> tuple[str, Mapping[str, str]]:
         """See Traffic: the profile's page."""
         assert self.system is not None
-        probe = _looking(self.system, LOOKS, self.system.website.base, 1.0)
+        probe = _page_probe(self.system, LOOKS, self.system.website.base, 1.0)
         return probe.urls[0], probe.headers
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
         assert self.system is not None
         scheme = self.system.profile.site.scheme
         probes = [
-            _looking(self.system, f"{THROUGH}-{name}", f"{scheme}://{address}", _ENTRANCE_RATE)
+            _page_probe(self.system, f"{THROUGH}-{name}", f"{scheme}://{address}", _ENTRANCE_RATE)
             for name, address in entrances.items()
         ]
         if probes:
@@ -83,7 +83,7 @@ class Visitors(Traffic):
 def open_page(way: Way, site: Web) -> Answer:
     """Requests the profile's page, following same-host redirects and adding up their time."""
     answer = way.send("GET", site.page, headers=_BROWSER)
-    for _ in range(_HOPS):
+    for _ in range(_REDIRECTS):
         there = urlsplit(urljoin(site.url + answer.path, answer.headers.get("location", "")))
         if answer.status not in _MOVED or there.netloc != site.host:
             break
@@ -97,29 +97,29 @@ def wrong_with(answer: Answer, site: Web) -> str:
     """Why the response is not the expected page; empty when it is."""
     if answer.status in _MOVED:  # without the query string: a sign-in puts secrets there
         there = answer.headers.get("location", "").partition("?")[0]
-        return f"{answer.path} redirects to {there}: away from the website, or more than {_HOPS} times"
+        return f"{answer.path} redirects to {there}: away from the website, or more than {_REDIRECTS} times"
     if answer.status != 200:  # the only status of a page
         return f"{answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"
     return "" if site.contains in answer.text else f'{answer.path} is a page without "{site.contains}"'
 
 
-def _looking(system: GenericSystem, name: str, base: str, rate: float) -> HttpProbe:
+def _page_probe(system: GenericSystem, name: str, base: str, rate: float) -> HttpProbe:
     """Raises Unknown when the page fails before any fault is injected."""
     site = system.profile.site
     page = open_page(system.website, site)
     if wrong := wrong_with(page, site):
-        refuse_if_shut_out(system, [page])
-        told = "; ".join([*unknown_at_entrance(system, [page]), wrong])
+        refuse_if_blocked(system, [page])
+        told = "; ".join([*unserved_host(system, [page]), wrong])
         raise Unknown(f"the website does not serve before any fault is injected: {told}")
     return HttpProbe(name, rate, [base + page.path], {"Host": site.host, **_BROWSER}, expect_words=site.contains)
 
 
 def _look(system: GenericSystem, rate: float) -> Visitors:
-    return _come(system, _looking(system, LOOKS, system.website.base, rate))
+    return _start(system, _page_probe(system, LOOKS, system.website.base, rate))
 
 
 def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
-    return _come(system, replace(_looking(system, LOOKS, system.website.base, rate), sending_s=_SLOW_LINE_S))
+    return _start(system, replace(_page_probe(system, LOOKS, system.website.base, rate), sending_s=_SLOW_LINE_S))
 
 
 def _write(system: GenericSystem, rate: float) -> Visitors:
@@ -127,15 +127,15 @@ def _write(system: GenericSystem, rate: float) -> Visitors:
     template = system.profile.site.write
     if template is None:
         raise Unknown("the profile has no template for write requests (key `write` of the website)")
-    refuse_if_shut_out(system, [open_page(system.website, system.profile.site)])
+    refuse_if_blocked(system, [open_page(system.website, system.profile.site)])
     kept = try_out(system.website, template, new_ledger(system))
-    visitors = _come(system, kept.probe(WRITES, rate), kept)
+    visitors = _start(system, kept.probe(WRITES, rate), kept)
     if template.remove:
         system.clean_up("remove what customers have written", lambda: kept.remove(visitors.attempts(WRITES)))
     return visitors
 
 
-def _come(system: GenericSystem, probe: ProbeSpec, kept: Written | None = None) -> Visitors:
+def _start(system: GenericSystem, probe: ProbeSpec, kept: Written | None = None) -> Visitors:
     run, ledger = system.observer.start(ProbePlan([probe], LONGEST_S)), kept.ledger if kept else ""
     made = Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
     return replace(made, looking=probe, needed_in_effect=_IN_EFFECT) if isinstance(probe, HttpProbe) else made

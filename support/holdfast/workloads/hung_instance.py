@@ -82,29 +82,29 @@ def in_service(system: Installation, part: str = "") -> set[str]:
 
 def demand_out_of_service(world: World, limit: float) -> None:
     """Raises Broken unless the frozen pod leaves the ready endpoints within `limit` seconds."""
-    story = world.things.get(Hanging)
+    hung = world.things.get(Hanging)
 
     def look(_: Deadline) -> bool:
         begun = SYSTEM_CLOCK.now()
-        inside = story.pod.ip in in_service(story.system)
-        story.last_in, story.first_out = (begun, 0.0) if inside else (story.last_in, SYSTEM_CLOCK.now())
+        inside = hung.pod.ip in in_service(hung.system)
+        hung.last_in, hung.first_out = (begun, 0.0) if inside else (hung.last_in, SYSTEM_CLOCK.now())
         return inside
 
-    still = f"pods receive requests although they do not answer: {story.pod.name} is still in service"
+    still = f"pods receive requests although they do not answer: {hung.pod.name} is still in service"
     outside: ComplaintMatcher[bool] = without_complaints(
         "no more requests for it",
-        lambda inside: [still, *story.blind] if inside else [],
+        lambda inside: [still, *hung.blind] if inside else [],
     )
     reason = f"An instance that hangs was not taken out of service within {limit:g} s"
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.in_effect))
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.in_effect))
     world.eventually(look, outside, left, reason, pause=steadily(_LOOK_EVERY_S))
-    _judge_out(story, limit, reason)
-    bounds = f"{max(0.0, story.last_in - story.in_effect):.1f} to {story.first_out - story.before:.1f} s"
+    _judge_out(hung, limit, reason)
+    bounds = f"{max(0.0, hung.last_in - hung.in_effect):.1f} to {hung.first_out - hung.before:.1f} s"
     attach_table("Out of service", ["figure", "value"], [("promised", f"{limit:g} s"), ("after", bounds)])
 
 
 def _blind_check(system: Installation, pod: Pod) -> list[str]:
-    """What keeps the readiness probe of the pod from noticing that it hangs, as far as its settings tell."""
+    """Why the pod's readiness probe cannot detect a frozen process, judged by its spec."""
     bodies = [one for one in system.parts.bodies(system.application) if one["metadata"]["name"] == pod.name]
     name = system.profile.entry(system.application).container
     checks = [one.get("readinessProbe") for body in bodies for one in body["spec"]["containers"] if one["name"] == name]
@@ -133,9 +133,9 @@ def _serving(system: Installation, part: str) -> Collection[str]:
     return still + [f"the {part} calls itself ready although it is not" for one in said.values() if one == SERVING]
 
 
-def _judge_out(story: Hanging, limit: float, reason: str) -> None:
+def _judge_out(hung: Hanging, limit: float, reason: str) -> None:
     """Passes only by the upper bound, fails only by the lower one."""
-    lower, upper = story.last_in - story.in_effect, story.first_out - story.before
+    lower, upper = hung.last_in - hung.in_effect, hung.first_out - hung.before
     if lower > limit:
         raise Broken(f"{reason} (at least {lower:.1f} s).")
     if upper > limit:
@@ -144,15 +144,15 @@ def _judge_out(story: Hanging, limit: float, reason: str) -> None:
 
 def demand_back(world: World, limit: float) -> None:
     """Raises Broken unless the same pod serves again after exactly one restart, in time."""
-    story, system = world.things.get(Hanging), world.installation
+    hung, system = world.things.get(Hanging), world.installation
 
     def look(_: Deadline) -> Pod | None:
-        return next((pod for pod in system.parts.pods(system.application) if pod.uid == story.pod.uid), None)
+        return next((pod for pod in system.parts.pods(system.application) if pod.uid == hung.pod.uid), None)
 
     def complaints(pod: Pod | None) -> list[str]:
         if pod is None:
-            return [f"{story.pod.name} is gone"]
-        number = pod.restarts - story.pod.restarts
+            return [f"{hung.pod.name} is gone"]
+        number = pod.restarts - hung.pod.restarts
         if number != 1:
             return [f"{pod.name} was restarted {number} times"]
         served = pod.ready and pod.ip in in_service(system)
@@ -160,11 +160,11 @@ def demand_back(world: World, limit: float) -> None:
         return [f"{pod.name} {silent}"] if silent else []
 
     matcher: ComplaintMatcher[Pod | None] = without_complaints("the pod back after one restart", complaints)
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.before))
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.before))
     world.eventually(look, matcher, left, f"An instance that hung was not back within {limit:g} s")
-    rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - story.before:.1f} s")]
+    rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - hung.before:.1f} s")]
     attach_table("Back in service", ["figure", "value"], rows)
-    injector(world).end(story.injection)
+    injector(world).end(hung.injection)
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,14 +179,14 @@ class Others:
 
 def looks_at_others(world: World) -> Others:
     """Stops the traffic and evaluates it per pod. Raises Unknown when it was interrupted."""
-    story, traffic = world.things.get(Hanging), world.traffic
-    since, journal = traffic.run.marks[story.injection.before], traffic.stop()
+    hung, traffic = world.things.get(Hanging), world.traffic
+    since, journal = traffic.run.marks[hung.injection.before], traffic.stop()
     if journal.interrupted:
         raise Unknown(f"the traffic was interrupted: {journal.end_reason}")
     found, asked = {}, traffic.leading.rpartition("-")[0]
     for number, name in enumerate(traffic.instances):
         attempts = journal.attempts(f"{asked}-{number}")
-        if name != story.pod.name:
+        if name != hung.pod.name:
             found[name] = service(attempts, since, max((one.start for one in attempts), default=since))
     return Others(found)
 

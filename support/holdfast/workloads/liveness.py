@@ -59,8 +59,6 @@ class LivenessRestart:
 
 
 def is_revived() -> ComplaintMatcher[LivenessRestart]:
-    """Matches a container that was restarted once because its check failed, with a process that works again."""
-
     def complaints(seen: LivenessRestart) -> list[str]:
         if seen.restarts == 0:
             weak = " (the probe only imports)" if "import " in seen.check else ""
@@ -83,7 +81,7 @@ def demand_revival(world: World, hung: HungProcess, limit: float) -> None:
         new = set(_liveness_events(system, hung.pod)) - hung.events_before
         restarts = now.restarts - hung.before.restarts
         idle = system.is_idle(hung.part, hung.pod, "") if restarts else "hangs"
-        return LivenessRestart(restarts, bool(new), idle, _check(system, hung.part))
+        return LivenessRestart(restarts, bool(new), idle, _liveness_command(system, hung.part))
 
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.at))
     world.eventually(look, is_revived(), left, f"A {hung.part} that hung was not back within {limit:g} s")
@@ -105,8 +103,7 @@ def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]
     return [(str(one["metadata"]["uid"]), int(one.get("count") or 1)) for one in told]
 
 
-def _check(system: Installation, part: str) -> str:
-    """The liveness probe of a workload, as one line."""
+def _liveness_command(system: Installation, part: str) -> str:
     entry = system.profile.entry(part)
     body = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)
     containers = body["spec"]["template"]["spec"]["containers"]

@@ -45,7 +45,6 @@ class States(list[PartState]):
 
 
 def read(system: Installation) -> Readiness:
-    """All workloads of the profile, now."""
     states = system.parts.states()
     return Readiness(states, since_delivery(states, system.cluster.now()))
 

@@ -176,7 +176,6 @@ class AskedFor:
         return ""
 
     def wrong(self) -> list[str]:
-        """What was not as promised."""
         found = [f"{self.part}: the first eviction was refused: {self.first_refused}"] if self.first_refused else []
         if not self.second_refused:
             cause = "two pods were evicted at once"
@@ -205,10 +204,10 @@ def ask_for_two_of_each(world: World) -> Maintenance:
     else:
         workloads = [one for one in world.installation.workloads if one.entry.least > 1]
     for one in workloads:
-        asked.append(_ask(world, one, alongside=bool(asked)))
+        asked.append(_evict_two(world, one, alongside=bool(asked)))
         if asked[-1].wrong():
             break  # broken already; further parts would only be harmed
-        _await_whole(world, one.name)
+        _await_recovery(world, one.name)
     rows = [
         (one.part, f"{one.first} {one.first_refused or 'given'}", f"{one.second} {one.second_refused or 'given'}")
         for one in asked
@@ -217,7 +216,7 @@ def ask_for_two_of_each(world: World) -> Maintenance:
     return Maintenance(asked, [one.name for one in workloads])
 
 
-def _ask(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
+def _evict_two(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
     system, pods = world.installation, _candidates(workload)
     if len(pods) < 2:  # a second one must be evicted
         raise Unknown(f"{workload.name} has fewer than two pods to evict")
@@ -247,7 +246,7 @@ def _budgets(system: Installation, pod: Pod) -> int:
     return sum(one is not None and selects(one, pod.labels) for one in selectors)
 
 
-def _await_whole(world: World, part: str) -> None:
+def _await_recovery(world: World, part: str) -> None:
     """Includes the stores: a member must replicate again before the next eviction."""
     await_full_number(world, part)
     settled: ComplaintMatcher[list[str]] = without_complaints("every replica replicating again", lambda seen: seen)

@@ -15,7 +15,7 @@ from holdfast.scenario.workloads import PartState
 
 _OUT_OF_MEMORY = "OOMKilled"
 # Reason and exit code that the runtime reports for a container that was lost together with its node.
-_UNSEEN = ("Unknown", 255)
+_NODE_LOST = ("Unknown", 255)
 # Ordinary steps on the way to a running container; every other reason to wait is a failure.
 _STARTING = ("ContainerCreating", "PodInitializing")
 
@@ -31,7 +31,7 @@ class End:
     @property
     def bad(self) -> bool:
         """Whether it was no orderly end."""
-        return (self.reason, self.code) != _UNSEEN and (self.reason == _OUT_OF_MEMORY or self.code != 0)
+        return (self.reason, self.code) != _NODE_LOST and (self.reason == _OUT_OF_MEMORY or self.code != 0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,14 +65,13 @@ class Lives:
         return f"{len(self.lives)} containers, {sum(one.restarts for one in self.lives)} restarts"
 
     def by_key(self) -> dict[tuple[str, str], ContainerRestarts]:
-        """The containers by pod UID and name."""
         return {one.key: one for one in self.lives}
 
 
 def read_lives(system: Installation) -> Lives:
     """Every container of every workload. Raises Unknown when a workload has no pod at all."""
     states = system.parts.states()
-    lives = [life for state in states for life in _of_part(system, state)]
+    lives = [life for state in states for life in _of_workload(system, state)]
     missing = {state.name for state in states} - {life.part for life in lives}
     if missing or not lives:
         raise Unknown(f"{', '.join(sorted(missing)) or 'the system'} has no pod to watch")
@@ -81,7 +80,7 @@ def read_lives(system: Installation) -> Lives:
     return Lives(lives, desired, delivered, history.spans(system.cluster))
 
 
-def _of_part(system: Installation, state: PartState) -> Iterator[ContainerRestarts]:
+def _of_workload(system: Installation, state: PartState) -> Iterator[ContainerRestarts]:
     for body in system.parts.bodies(state.word):
         status = body.get("status", {})
         if "deletionTimestamp" in body["metadata"]:
@@ -110,12 +109,12 @@ def have_not_failed() -> ComplaintMatcher[Lives]:
     """Matches when no container is stuck waiting, or has crashed since the rollout outside an injected fault."""
 
     def complaints(seen: Lives) -> list[str]:
-        return [*_stuck(seen), *(text for one in seen.lives for text in _past(one, seen))]
+        return [*_stuck(seen), *(text for one in seen.lives for text in _crashes(one, seen))]
 
     return without_complaints("no container that has crashed since the rollout or is stuck waiting", complaints)
 
 
-def _past(one: ContainerRestarts, seen: Lives) -> Iterator[str]:
+def _crashes(one: ContainerRestarts, seen: Lives) -> Iterator[str]:
     if one.last is None or not one.last.bad:
         return
     at, delivered = one.last.at, seen.delivered.get(one.part)

@@ -22,7 +22,7 @@ from holdfast.scenario.world import World
 from holdfast.workloads.hung_instance import in_service
 from holdfast.workloads.replacement import begin_to_count
 
-_TAKEN_BACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
+_ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
 _NEXT_S = 300.0  # seconds until the next workload of a website may be released
 _ANSWER_S = 3.0  # seconds for one answer of a pod
 _LOOK_EVERY_S = 0.5  # between two reads of the endpoints
@@ -84,7 +84,9 @@ def release(world: World, part: str = "") -> Release:
     system = world.installation
     if world.subject not in system.profile.web:
         change = {"env": [{"name": system.version_setting, "value": _NEW}]}
-        return _roll_out(world, f"version {_NEW}", _changed(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part)
+        return _roll_out(
+            world, f"version {_NEW}", _template_patch(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part
+        )
     anew = {"metadata": {"annotations": {_RELEASED: system.run}}}
     *first, last = reversed(system.serving)
     for part in first:
@@ -94,13 +96,12 @@ def release(world: World, part: str = "") -> Release:
 
 
 def release_defect(defect: str, world: World) -> Release:
-    """Rolls out a version that cannot work."""
     system = world.installation
     name = system.profile.entry(system.application).container
     containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
     image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
-    story = _roll_out(world, f"a version with {defect}", _changed(system, _DEFECTS[defect](image), {}))
-    return replace(story, works=False)
+    current = _roll_out(world, f"a version with {defect}", _template_patch(system, _DEFECTS[defect](image), {}))
+    return replace(current, works=False)
 
 
 def missing_image(image: str) -> str:
@@ -118,7 +119,7 @@ def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
     }
 
 
-def _changed(system: Installation, container: Json, labels: Json, part: str = "") -> Json:
+def _template_patch(system: Installation, container: Json, labels: Json, part: str = "") -> Json:
     """A pod template patch for a workload (default: the application)."""
     name = system.profile.entry(part or system.application).container
     return {"metadata": {"labels": labels}, "spec": {"containers": [{"name": name, **container}]}}
@@ -133,7 +134,7 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
     begin_to_count(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     ready, at = injector(world), SYSTEM_CLOCK.now()
-    fault = Released(system.namespace, entry.name, change, what, _TAKEN_BACK_S)
+    fault = Released(system.namespace, entry.name, change, what, _ROLLBACK_S)
     injection = ready.inject(fault, [traffic.run], [])
     return Release(system, injection, at, old, state.wanted, version, name)
 
@@ -147,26 +148,26 @@ def look_at(system: Installation, part: str = "") -> Rollout:
 
 def demand_complete(world: World, limit: float) -> None:
     """Raises Broken unless the release is reported complete in time and every pod reports its version."""
-    story = world.things.get(Release)
+    current = world.things.get(Release)
     reason = f"A release was not complete within {limit:g} s"
 
     def look(_: Deadline) -> Rollout:
-        seen = look_at(story.system, story.part)
+        seen = look_at(current.system, current.part)
         if seen.reason == _STUCK:  # it will not become complete any more
-            raise Broken(f"{reason}.\nSeen:      {'; '.join([*_troubles(story, seen), f'it is reported {_STUCK}'])}")
+            raise Broken(f"{reason}.\nSeen:      {'; '.join([*_troubles(current, seen), f'it is reported {_STUCK}'])}")
         return seen
 
     def complaints(seen: Rollout) -> list[str]:
         ready = seen.reason == _COMPLETE and rolled_out(seen.body)
-        return [] if ready else [*_troubles(story, seen), f"it is reported {seen.reason or 'nothing'}"]
+        return [] if ready else [*_troubles(current, seen), f"it is reported {seen.reason or 'nothing'}"]
 
     matcher: ComplaintMatcher[Rollout] = without_complaints("the release reported complete", complaints)
-    world.eventually(look, matcher, max(0.0, limit - (SYSTEM_CLOCK.now() - story.at)), reason)
-    _attach("The release was complete", limit, story)
+    world.eventually(look, matcher, max(0.0, limit - (SYSTEM_CLOCK.now() - current.at)), reason)
+    _attach("The release was complete", limit, current)
 
 
-def _troubles(story: Release, seen: Rollout) -> list[str]:
-    known = {pod.uid for pod in story.old}
+def _troubles(current: Release, seen: Rollout) -> list[str]:
+    known = {pod.uid for pod in current.old}
     return [f"replacement pod {pod.trouble}" for pod in seen.pods if pod.uid not in known and pod.trouble]
 
 
@@ -181,11 +182,11 @@ class Versions:
 
 def versions(world: World) -> Versions:
     """Asks every pod that is in service."""
-    story, system = world.things.get(Release), world.installation
+    current, system = world.things.get(Release), world.installation
     pods = system.parts.ready_pods(system.application)
     answers = {pod.name: system.instance(pod).send("GET", system.version_page, within=_ANSWER_S) for pod in pods}
     told = {name: str(one.told("version") or cause_of(one)) for name, one in answers.items()}
-    serving, before = in_service(system), {pod.uid for pod in story.old}
+    serving, before = in_service(system), {pod.uid for pod in current.old}
     desired = system.parts.state(system.application).wanted
     return Versions(told, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
 
@@ -203,13 +204,13 @@ def all_report(version: str) -> ComplaintMatcher[Versions]:
 
 def demand_stuck(world: World, limit: float) -> None:
     """Raises Broken unless the release is reported as stuck in time, every old pod serving at every look."""
-    story, system = world.things.get(Release), world.installation
+    current, system = world.things.get(Release), world.installation
 
     def look(_: Deadline) -> Rollout:
-        seen = look_at(story.system, story.part)
-        missing = _not_serving(story, seen)
+        seen = look_at(current.system, current.part)
+        missing = _not_serving(current, seen)
         if missing:
-            causes = _blind_service(system, story, seen)
+            causes = _unready_endpoints(system, current, seen)
             raise Broken("\n".join(["A release that cannot work has taken over.", *causes, *missing]))
         return seen
 
@@ -218,30 +219,30 @@ def demand_stuck(world: World, limit: float) -> None:
         lambda seen: [] if seen.reason == _STUCK else [f"it is reported {seen.reason or 'nothing'}"],
     )
     reason = f"A release that cannot work was not reported as stuck within {limit:g} s"
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.at))
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
     world.eventually(look, matcher, left, reason, pause=steadily(_LOOK_EVERY_S))
-    _attach("The release was reported as stuck", limit, story)
+    _attach("The release was reported as stuck", limit, current)
 
 
-def _attach(what: str, limit: float, story: Release) -> None:
-    rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - story.at:.1f} s")]
-    attach_table(what, ["figure", "value"], [*rows, ("release", story.injection.proof)])
+def _attach(what: str, limit: float, current: Release) -> None:
+    rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - current.at:.1f} s")]
+    attach_table(what, ["figure", "value"], [*rows, ("release", current.injection.proof)])
 
 
-def _not_serving(story: Release, seen: Rollout) -> list[str]:
+def _not_serving(current: Release, seen: Rollout) -> list[str]:
     """Old pods that are missing, restarted or out of service, if fewer than desired are left."""
     now = {pod.uid: pod for pod in seen.pods if pod.ready and not pod.leaving and pod.ip in seen.serving}
-    well = [pod for pod in story.old if pod.uid in now and now[pod.uid].restarts == pod.restarts]
-    wanted = min(story.desired, int(seen.body["spec"].get("replicas", 1)))  # the HPA may have scaled down
+    well = [pod for pod in current.old if pod.uid in now and now[pod.uid].restarts == pod.restarts]
+    wanted = min(current.desired, int(seen.body["spec"].get("replicas", 1)))  # the HPA may have scaled down
     if len(well) >= wanted:
         return []
-    gone = ", ".join(pod.name for pod in story.old if pod not in well)
+    gone = ", ".join(pod.name for pod in current.old if pod not in well)
     return [*seen.gap, f"{len(well)} of {wanted} old pods serve ({gone} do not)"]
 
 
-def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[str]:
+def _unready_endpoints(system: Installation, current: Release, seen: Rollout) -> list[str]:
     """New pods that are sent requests although they cannot work."""
-    known = {pod.uid for pod in story.old}
+    known = {pod.uid for pod in current.old}
     new = [pod for pod in seen.pods if pod.uid not in known and pod.ip in seen.serving]
     answers = {pod.name: system.instance(pod).send("GET", system.ready_page, within=_ANSWER_S) for pod in new}
     bad = [f"{name} ({cause_of(one)})" for name, one in answers.items() if one.status != 200]
@@ -249,7 +250,6 @@ def _blind_service(system: Installation, story: Release, seen: Rollout) -> list[
 
 
 def take_back(world: World) -> None:
-    """Rolls the release back."""
     injector(world).end(world.things.get(Release).injection)
 
 
@@ -261,16 +261,16 @@ def open_releases(world: World) -> list[Injection]:
 
 def is_stuck(world: World) -> bool:
     """Whether a version that cannot work has been released and is still there."""
-    story = world.things.find(Release)
-    return story is not None and not story.works and story.injection in open_releases(world)
+    current = world.things.find(Release)
+    return current is not None and not current.works and current.injection in open_releases(world)
 
 
 def released_parts(world: World) -> Sequence[str]:
     """The workloads that the scenario has rolled out: all of a website's, if that is its subject."""
-    story, system = world.things.find(Release), world.installation
-    if story is None:
+    current, system = world.things.find(Release), world.installation
+    if current is None:
         return []
-    return system.serving if story.works and world.subject in system.profile.web else [story.part]
+    return system.serving if current.works and world.subject in system.profile.web else [current.part]
 
 
 def under_way(world: World) -> list[str]:
@@ -281,13 +281,13 @@ def under_way(world: World) -> list[str]:
 
 def demand_no_remains(world: World) -> None:
     """Raises Broken unless only the old pods remain, ready and without restarts."""
-    story, system = world.things.get(Release), world.installation
+    current, system = world.things.get(Release), world.installation
 
     def complaints(seen: Rollout) -> list[str]:
-        known = {pod.uid for pod in story.old}
+        known = {pod.uid for pod in current.old}
         new = [pod.name for pod in seen.pods if pod.uid not in known]
         found = [f"{', '.join(new)} of the release are still there"] if new else []
-        found += _not_serving(story, seen)
+        found += _not_serving(current, seen)
         whole = rolled_out(seen.body) and seen.reason == _COMPLETE
         return found if whole else [*found, f"the former version is reported {seen.reason or 'nothing'}"]
 

@@ -24,7 +24,7 @@
   kind: live
   change: "ConfigMap app-config POSTGRES_HOST=jewelry-shop-db-repl, then rollout of django and celery-worker"
   must_fail: [JS-202, JS-203, JS-204, JS-205, JS-207, HF-04]
-  named_cause: "application is connected to a follower: read-only transaction"
+  named_cause: "connected to a follower: read-only transaction"
   origin: "general (writes routed to the wrong member); document, troubleshooting (database connection)"
   steps:
     - patch: {kind: configmap, name: app-config, body: {data: {POSTGRES_HOST: jewelry-shop-db-repl}}}
