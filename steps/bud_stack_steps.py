@@ -36,13 +36,13 @@ from holdfast_examples.bud_stack.binding.work.operating import Deed
 
 @given("a customer has an account")
 def customer_has_account(context: BehaveContext) -> None:
-    """Somebody has signed up, and is "the customer" from now on."""
+    """A visitor has signed up, and is "the customer" from now on."""
     signing_up.sign_up(platform_of(context.world))
 
 
 @given("the customer keeps asking the model questions")
 def customer_keeps_asking(context: BehaveContext) -> None:
-    """A few times a second, for as long as somebody follows the work."""
+    """A few times a second, while the operator follows the work."""
     asking.keep_asking(platform_of(context.world))
 
 
@@ -50,14 +50,14 @@ def customer_keeps_asking(context: BehaveContext) -> None:
 @when("the customer {does:OfCustomer}")
 @when("a stranger {does:OfStranger}")
 @when("the operator {does:OfOperator}")
-def somebody_does_on_platform(context: BehaveContext, does: Deed) -> None:
+def person_acts(context: BehaveContext, does: Deed) -> None:
     """The next sentences speak of what came of it; what the operator orders is "the work"."""
     does(platform_of(context.world))
 
 
 @then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
 def it_is_accepted(context: BehaveContext, proviso: str) -> None:
-    """What was refused is tried as it is allowed: whoever refuses everything keeps no promise."""
+    """The refused request in its allowed form, so that a platform that refuses everything fails."""
     checks.demand_accepted(context.world, proviso)
 
 
@@ -343,7 +343,7 @@ def every_step_is_reported(context: BehaveContext, limit: Duration) -> None:
 
 @then("both messages are set aside within {limit:Duration}", formerly="both are set aside within {limit:Duration}")
 def messages_are_set_aside(context: BehaveContext, limit: Duration) -> None:
-    """The unreadable messages are where somebody can look at them."""
+    """The unreadable messages are in the dead-letter topic."""
     messages.demand_set_aside(context.world, limit)
 
 
@@ -355,7 +355,7 @@ def platform_shows(context: BehaveContext, complaints: Callable[[BudStack], list
 
 @then("no model can be deployed to the cluster", formerly="no model can be deployed to it")
 def no_model_can_be_deployed(context: BehaveContext) -> None:
-    """Whoever chooses the cluster is told that it is not available."""
+    """An operator who chooses the cluster is told that it is not available."""
     tried = mistakes.choose_anyway(platform_of(context.world))
     expect(tried, is_refused_because(UNAVAILABLE), "A cluster that is not available could be chosen")
 

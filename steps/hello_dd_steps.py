@@ -151,7 +151,7 @@ def report_has_failed(context: BehaveContext, limit: Duration, service: str) -> 
     "a caller {staff:Staff} the right token simulates a failure of the stock service",
     formerly="somebody {staff:Staff} the right token simulates a failure of the stock service",
 )
-def somebody_simulates_failure(context: BehaveContext, staff: bool) -> None:
+def caller_simulates_failure(context: BehaveContext, staff: bool) -> None:
     """Only staff have the token."""
     context.world.things.put(health.simulate(context.world, staff=staff))
 
@@ -167,7 +167,7 @@ def every_service_works(context: BehaveContext) -> None:
     formerly="it says that only the {service:Part} does not work",
 )
 def only_one_service_is_broken(context: BehaveContext, service: str) -> None:
-    """Whoever is called at night knows where to look."""
+    """So the operator on call knows where to look."""
     matcher = health.names_as_broken([service])
     expect(context.world.things.get(health.HealthCheck), matcher, f"The health check does not name the {service} alone")
 

@@ -13,8 +13,8 @@ from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 
 @when("a caller sends {message:Message}", formerly="somebody sends {message:Message}")
-def somebody_sends(context: BehaveContext, message: Callable[[World], Attempt]) -> None:
-    """Signed with the shared key, and beside it one that is just right."""
+def caller_sends(context: BehaveContext, message: Callable[[World], Attempt]) -> None:
+    """Signed with the shared key, and followed by a correct message for comparison."""
     context.world.things.put(message(context.world))
 
 

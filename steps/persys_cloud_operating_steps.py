@@ -62,7 +62,7 @@ def workloads_come_and_go(context: BehaveContext, number: int) -> None:
 
 @then("only {who:Unable} is not ready, and it names what is missing")
 def only_one_is_unready(context: BehaveContext, who: tuple[str, str]) -> None:
-    """By its own word and for Kubernetes, and it stays so; whoever ran before stays ready."""
+    """By its status page and its pod's readiness, and it stays so; older pods stay ready."""
     parts_at_work.demand_unready(context.world, who)
 
 

@@ -55,7 +55,7 @@ def announced_share_is_moved(context: BehaveContext) -> None:
 
 
 @then("no customer goes back and forth between the two sides")
-def whoever_was_moved_stays(context: BehaveContext) -> None:
-    """Nobody changes sides, however often he asks, but those whom a larger share moves."""
+def moved_customers_stay(context: BehaveContext) -> None:
+    """Repeated requests of a customer go to one side, until a larger share moves that customer."""
     matcher = rollout.keep_who_was_moved()
     expect(context.world.things.get(rollout.Steps), matcher, "Customers went back although the roll-out was growing")

@@ -20,7 +20,7 @@ from holdfast_examples.svetu.binding.market import market_of
 
 
 @when("{who:Who} {deed:Deed}")
-def somebody_does(context: BehaveContext, who: str, deed: str) -> None:
+def person_does(context: BehaveContext, who: str, deed: str) -> None:
     """With a listing of their own, or with any of those that are for sale."""
     people = market_of(context.world).people(who, 1)
     context.world.things.put(visits.come(context.world, people, deed))
@@ -94,7 +94,7 @@ def service_has_answered_itself(context: BehaveContext) -> None:
     formerly="nobody was told that the listing does not exist",
 )
 def nobody_was_misled(context: BehaveContext) -> None:
-    """Whoever asked for it during the failure got it, or an error."""
+    """Each request during the failure got the listing or an error, never a 404."""
     seen = customers.since_fault(context.world.incident)
     expect(seen, customers.deny_no_listing(), "Customers were told that a listing does not exist")
 
@@ -129,7 +129,7 @@ def everybody_is_served_by(context: BehaveContext, side: str) -> None:
 
 @then("everybody gets the right listing")
 def everybody_gets_the_right_listing(context: BehaveContext) -> None:
-    """Whoever has answered: the listing that was asked for, as it is stored."""
+    """From either side: the listing that was asked for, as it is stored."""
     expect(context.world.things.get(visits.Visits), visits.are_right(), "Somebody did not get the right listing")
 
 

@@ -90,7 +90,7 @@ requirements:
   source: "document, Quick Start (auth flow tests); Test Template (Authorization header)"
   priority: P0
   evidence:
-    - three pages tried with no session, with random text, with a session that somebody else signed or nobody, and with one whose end was changed
+    - three pages tried with no session, with random text, with a forged signature, with no signature, and with an altered expiry time
     - all are refused alike, and nothing was done in the name of the customer
   limit: none
   refusal: the same pages open with a genuine session
@@ -104,7 +104,7 @@ requirements:
     - access and session work shortly before the end that was announced, and not after it; "remember me" keeps the session longer
     - of ten renewals with one code at the same moment exactly one succeeds, and its new code works
   limit: "access 30 min, session 1 day, remembered 30 days; here 60 s, 3 min and 30 min; all within 2 s"
-  refusal: a renewal with an invented code, with one that somebody else signed, and with none
+  refusal: a renewal with an invented code, with a forged one, and with none
   harm: none
 - id: BS-126
   capability: Logging in
@@ -119,7 +119,7 @@ requirements:
   harm: none
 - id: BS-141
   capability: Logging in
-  title: Whoever guesses passwords is slowed down, and the account is locked for a while, wherever the attempts come from.
+  title: A stranger who guesses passwords is slowed down, and the account is locked for a while, wherever the attempts come from.
   source: "document, Quick Start (auth flow tests)"
   priority: P1
   evidence:

@@ -285,7 +285,7 @@ requirements:
   harm: none
 - id: PC-503
   capability: Self-healing
-  title: Self-healing does not touch healthy, stopped or finished workloads, nor containers that belong to somebody else.
+  title: Self-healing does not touch healthy, stopped or finished workloads, nor containers that the platform did not start.
   source: "document, scenario 1 step 7 (reconciliation if needed); scenario 5"
   priority: P1
   evidence:

@@ -43,19 +43,19 @@ def _log(text: str) -> list[ContainerLog]:
 
 
 CONTROLS: dict[str, Control] = {
-    "page of a product": looked_at("hello_dd/pages.beside_stored", shown(), shown(pricing=None)),
-    "page without a price": looked_at("hello_dd/pages.beside_stored", shown(pricing=MISSING), shown()),
+    "page of a product": looked_at("pages.beside_stored", shown(), shown(pricing=None)),
+    "page without a price": looked_at("pages.beside_stored", shown(pricing=MISSING), shown()),
     "order that is sent twice": thing(ordered(receipt(), receipt()), ordered(receipt(), receipt("ORD-2"))),
     "order for too much": thing(ordered(_TOO_MUCH), ordered(receipt())),
     "sentence in a refusal": thing(Asked("An order", [_TOLD]), Asked("An order", [answer(502)])),
     "finished report": looked_at(
-        "hello_dd/reports._end",
+        "reports._end",
         report(),
         report(result=None),
         _REPORT,
-        **{"hello_dd/reports.store_of": fake(stored=lambda *_: [LINE])},
+        **{"reports.store_of": fake(stored=lambda *_: [LINE])},
     ),
-    "failed report": looked_at("hello_dd/reports._end", FAILED, report(), _REPORT),
+    "failed report": looked_at("reports._end", FAILED, report(), _REPORT),
     "health check": thing(ALL_WELL, NO_PRICE),
     "health check without a service": thing(NO_PRICE, ALL_WELL),
     "numbers that come back": thing(_KEPT, _RENEWED),

@@ -23,7 +23,7 @@ from holdfast_examples.svetu.tests.test_market_promises import (
 )
 from support.tests.controls.control import Control, fake, looked_at, thing
 
-_MARKET = {"svetu/instep.market_of": fake(stored=lambda *_: [], made={5: None})}
+_MARKET = {"consistency.market_of": fake(stored=lambda *_: [], made={5: None})}
 _HAS_LEFT = fake(stored=lambda *_: [{"id": 5}], made={5: None})
 _TOKEN = "token"
 # The first digits of the digest of "Bearer token".
@@ -38,38 +38,38 @@ def _logged(times: int) -> object:
 CONTROLS: dict[str, Control] = {
     "side that serves": thing(RIGHT, BY_MONOLITH, **{"request_ids.demand_logged": None}),
     "listing that was meant": thing(RIGHT, OTHERS),
-    "log of each request": looked_at("svetu/told.read", logged(), logged(reason="rollout_percent")),
+    "log of each request": looked_at("routing_logs.read", logged(), logged(reason="rollout_percent")),
     "sign-in on its way": looked_at(
-        "svetu/signed_in.proxy_of",
+        "signed_in.proxy_of",
         fake(calls=lambda _: [_SEEN]),
         fake(calls=lambda _: [_SEEN | {"token": "-"}]),
         RIGHT,
-        **{"svetu/signed_in.market_of": fake(sign_in=lambda _: _TOKEN)},
+        **{"signed_in.market_of": fake(sign_in=lambda _: _TOKEN)},
     ),
-    "two stores": looked_at("svetu/instep.look", SAME, APART, **_MARKET),
+    "two stores": looked_at("consistency.look", SAME, APART, **_MARKET),
     "two stores after a failure": looked_at(
-        "svetu/instep.look", SAME, APART, **_MARKET, **{"svetu/instep.end_failures": None}
+        "consistency.look", SAME, APART, **_MARKET, **{"consistency.end_failures": None}
     ),
-    "roll-out that is off": looked_at("svetu/instep.market_of", _MARKET["svetu/instep.market_of"], _HAS_LEFT),
+    "roll-out that is off": looked_at("consistency.market_of", _MARKET["consistency.market_of"], _HAS_LEFT),
     "changes that move nobody": thing(NOBODY, GROWING),
     "mistyped shares in the log": thing(NOBODY, steps(step("invalid", 0))),
     "growing roll-out": thing(GROWING, steps(step("10", 7))),
     "customers who were moved": thing(GROWING, BACK),
     "searches on both sides": looked_at(
-        "svetu/searches.wrong",
+        "searches.wrong",
         [],
         ["the monolith finds [] instead of [5]"],
         Offers("x", []),
-        **{"svetu/searches.market_of": None},
+        **{"searches.market_of": None},
     ),
     "quick checks": thing(Readiness({"one": ([], 0.1)}), Readiness({"one": (["nobody listens"], 0.1)})),
     "source of a search": thing(searched("index"), searched("table")),
-    "connections of the listings service": looked_at("svetu/readiness.connections", {"a": 10}, {"a": 11}),
-    "refusals of the listings service": thing(RIGHT, HELPED, **{"svetu/visits.market_of": _logged(1)}),
-    "calls for a refusal": looked_at("svetu/visits.market_of", _logged(1), _logged(3), RIGHT),
+    "connections of the listings service": looked_at("readiness.connections", {"a": 10}, {"a": 11}),
+    "refusals of the listings service": thing(RIGHT, HELPED, **{"visits.market_of": _logged(1)}),
+    "calls for a refusal": looked_at("visits.market_of", _logged(1), _logged(3), RIGHT),
     "answers during an outage": looked_at(
-        "svetu/customers.since_fault", [fake(status=503, error="away")], [fake(status=404, error="not found")]
+        "customers.since_fault", [fake(status=503, error="away")], [fake(status=404, error="not found")]
     ),
-    "figures of the circuit breaker": looked_at("svetu/breaker.figures", _OPEN, _OPEN | {BREAKER: 0}),
+    "figures of the circuit breaker": looked_at("breaker.figures", _OPEN, _OPEN | {BREAKER: 0}),
     "trials of the circuit breaker": thing(Trials(2, 0), Trials(1, 0)),
 }
