@@ -9,13 +9,14 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from holdfast import clusters
 from holdfast.base import locks
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import default_example, workspace_dir
+from holdfast.base.paths import default_example, feature_dirs, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters.commands import CommandFailed
 from holdfast.clusters.optional import ADDABLE
@@ -96,7 +97,7 @@ def _status(_: argparse.Namespace) -> int:
             asleep = delivery.is_asleep(cluster, namespace)
             wake = "; an `up` or `test` that names it wakes it" if asleep else ""
             print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
-    with contextlib.suppress(ApiError):  # who may not read them has not broken anything either
+    with contextlib.suppress(ApiError):  # an account that may not read them has injected none
         for fault in intents.read_all(where.connect()) if status.running else ():
             print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
     return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
@@ -126,7 +127,7 @@ def _kubectl(options: argparse.Namespace) -> int:
 def _test(options: argparse.Namespace) -> int:
     from holdfast.runner import run
 
-    os.environ.pop(_NOTIFY, None)  # a secret: nobody else needs it
+    os.environ.pop(_NOTIFY, None)  # a secret that child processes must not inherit
     if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
         from holdfast import profile_commands
 
@@ -182,38 +183,55 @@ def _rights(options: argparse.Namespace) -> int:
     return ExitCode.OK
 
 
-def _discover(options: argparse.Namespace) -> int:
+def _discovered(namespace: str, say: Callable[[str], object]) -> str:
+    """The text of a profile for a namespace; says what was found there."""
     from holdfast.clusters import choice
     from holdfast.discovery import discover
+    from holdfast.profiles.files import NO_PROFILE
 
-    os.environ.pop("HOLDFAST_PROFILE", None)  # it may name the file that is about to be written
+    os.environ["HOLDFAST_PROFILE"] = NO_PROFILE  # it may name the file that is about to be written
     where = choice.chosen()
-    seen = discover.discover(where.connect(), options.namespace, where.context)
-    # Where the profile goes to standard output, nothing else may: it is led into a file.
-    say: Callable[[str], object] = print if options.output else Steps().say
+    seen = discover.discover(where.connect(), namespace, where.context)
     say(f"In the namespace {seen.namespace} of context {where.context or 'in-cluster'} (because {where.why}):")
     for line in seen.lines():
         say(line)
-    if not options.output:
-        sys.stdout.write(seen.profile())
+    return seen.profile()
+
+
+def _discover(options: argparse.Namespace) -> int:
+    from holdfast.discovery import discover
+
+    if not options.output:  # standard output is for the profile alone: it is redirected into a file
+        sys.stdout.write(_discovered(options.namespace, Steps().say))
         return ExitCode.OK
-    discover.save(seen.profile(), options.output)
-    say(f"Profile: {options.output}. `holdfast profile check {options.output}` says what a run with it would do.")
+    discover.save(_discovered(options.namespace, print), options.output)
+    print(f"Profile: {options.output}. `holdfast profile check {options.output}` says what a run with it would do.")
+    return ExitCode.OK
+
+
+def _init(options: argparse.Namespace) -> int:
+    from holdfast.init import init
+
+    for line in init(partial(_discovered, options.namespace, print) if options.namespace else None):
+        print(line)
     return ExitCode.OK
 
 
 def _profile(options: argparse.Namespace) -> int:
     from holdfast import profile_commands
 
-    os.environ["HOLDFAST_PROFILE"] = options.file
+    if options.file is not None:
+        os.environ["HOLDFAST_PROFILE"] = options.file or ","  # an empty name must not mean holdfast.yaml
     return profile_commands.check(print, offline=options.offline)
 
 
 def _steps(options: argparse.Namespace) -> int:
     from holdfast.profiles import profile_names
+    from holdfast.runner import workspace
 
     formatter = "holdfast.runner.step_catalogue:StepCatalogue"
-    words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", "features"]
+    words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
+    words += map(str, feature_dirs())
     words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
     command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
     told = subprocess.run(
@@ -237,13 +255,23 @@ def _web_address(text: str) -> str:
     return text
 
 
+class _Version(argparse.Action):
+    def __call__(self, parser: argparse.ArgumentParser, *_: object, **__: object) -> None:
+        from importlib.metadata import version  # slow to import
+
+        print(f"holdfast {version('holdfast')}")
+        parser.exit()
+
+
 def _choosing() -> argparse.ArgumentParser:
     """The options that every command has, before or after its name."""
     parser = argparse.ArgumentParser(add_help=False, argument_default=argparse.SUPPRESS)
     parser.add_argument("--kubeconfig", metavar="FILE", help="kubeconfig of the cluster (HOLDFAST_KUBECONFIG)")
     parser.add_argument("--context", metavar="NAME", help="its context (HOLDFAST_CONTEXT)")
     parser.add_argument(
-        "--profile", metavar="NAMES", help="profiles under test, or their files, with commas (HOLDFAST_PROFILE)"
+        "--profile",
+        metavar="NAMES",
+        help="profile names or files, comma-separated (HOLDFAST_PROFILE; default: holdfast.yaml)",
     )
     return parser
 
@@ -251,6 +279,7 @@ def _choosing() -> argparse.ArgumentParser:
 def _parser() -> argparse.ArgumentParser:
     choosing = _choosing()
     parser = argparse.ArgumentParser(prog="holdfast", description=DESCRIPTION, parents=[choosing])
+    parser.add_argument("--version", action=_Version, nargs=0, help="print the version and exit")
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
 
     def command(name: str, text: str, run: Callable[[argparse.Namespace], int]) -> argparse.ArgumentParser:
@@ -258,9 +287,13 @@ def _parser() -> argparse.ArgumentParser:
         sub.set_defaults(run=run)
         return sub
 
-    up = command("up", "bring up a cluster and a reference system on it; repairs one that lost power", _up)
-    up.add_argument("--system", help=f"reference system to deliver, or `all` (without --with: {default_example()})")
-    up.add_argument("--with", **_SETUPS, help="small set-ups to deliver, such as `patroni`; others sleep")
+    init = command(
+        "init", "create holdfast.yaml, features/, steps/ and behave's settings here; overwrites nothing", _init
+    )
+    init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
+    up = command("up", "create or restart a local cluster, and deploy an example system to it", _up)
+    up.add_argument("--system", help=f"example system to deploy, or `all` (without --with: {default_example()})")
+    up.add_argument("--with", **_SETUPS, help="small set-ups to deploy, such as `patroni`; others are scaled to zero")
     up.add_argument(
         "--add",
         nargs="+",
@@ -269,72 +302,72 @@ def _parser() -> argparse.ArgumentParser:
         metavar="PROGRAM",
         help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(ADDABLE)}",
     )
-    up.add_argument(
-        "--nodes", type=int, choices=(1, 3), default=3, help="machines of the cluster (default: %(default)s)"
-    )
+    up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
     down = command("down", "remove the cluster; build results stay", _down).add_mutually_exclusive_group()
     down.add_argument("--purge", action="store_true", help="remove build results too")
     down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
     load = command("load", "import container images into the nodes of the embedded cluster", _load)
     load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
-    command("status", "say how the cluster stands", _status)
-    command("doctor", "say what is missing on this machine and how to get it", _doctor)
+    command("status", "show the cluster, its nodes, the deployed examples and active faults", _status)
+    command("doctor", "check this host's prerequisites, with a remedy for each missing one", _doctor)
     # No word begins with this character, so that none is taken for an option of ours: all of them are kubectl's.
     kubectl = commands.add_parser("kubectl", help="run kubectl in the cluster", prefix_chars="\0", add_help=False)
     kubectl.add_argument("arguments", nargs=argparse.REMAINDER)
     kubectl.set_defaults(run=_kubectl)
     test = command("test", "bring the platform up if needed, run behave, build the report", _test)
-    test.epilog = "Other words are behave's: a folder of features, --tags @smoke, --tags @WB-102, --name TEXT, --junit."
-    test.add_argument(
-        "--nodes", type=int, choices=(1, 3), default=3, help="machines of the cluster (default: %(default)s)"
+    test.epilog = (
+        "Other arguments go to behave: a folder of features, --tags @smoke, --tags @WB-102, --name TEXT, --junit."
     )
+    test.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
     test.add_argument(
         "--jobs",
         type=_positive,
-        help="processes for scenarios that break nothing; the others run alone after them (default: the profile's, 2)",
+        help="workers for read-only scenarios; disruptive ones run serially after them (default: the profile's, 2)",
     )
-    test.add_argument("--seed", type=int, help="number that decides the order (default: one at random, printed)")
-    test.add_argument("--failed", action="store_true", help="only what was red in the last run; its report shows both")
+    test.add_argument("--seed", type=int, help="seed of the scenario order (default: random, printed)")
     test.add_argument(
-        "--in-cluster", action="store_true", help="run as a Job in the cluster, under the account `suite`"
+        "--failed", action="store_true", help="rerun what failed in the last run; the report shows both attempts"
+    )
+    test.add_argument(
+        "--in-cluster", action="store_true", help="run as a Job in the cluster, with the ServiceAccount `suite`"
     )
     test.add_argument(
         "--notify",
         type=_web_address,
         default=os.environ.get(_NOTIFY, ""),
         metavar="URL",
-        help=f"tell this web address how it ended, as chats take it (default: the variable {_NOTIFY})",
+        help=f"post the outcome to this Slack-compatible webhook (default: the variable {_NOTIFY})",
     )
     command("report", "build the report of the last run again", _report)
-    command("catalogue", "list every promise with the last word on it, and write the page of the catalogue", _catalogue)
-    prove = command("prove", "break the platform on purpose and demand that the tests turn red with the cause", _prove)
+    command("catalogue", "list every promise with its latest result, and write catalogue.html", _catalogue)
+    prove = command("prove", "sabotage an example system, and check that the tests fail and name the cause", _prove)
     prove.add_argument(
         "sabotage",
         nargs="+",
         help="id of a sabotage, such as JS-S-28; name of a system; `all`; or `harmless` for what must stay green. "
-        "Harmless ones are tried together. Words for behave, such as features/postgres, choose scenarios",
+        "Harmless ones are tried together. Arguments for behave, such as features/postgres, choose scenarios",
     )
     command("halt", "revert every fault now", _halt)
-    granted = command("rights", "print the roles that the suite needs in a cluster, for `kubectl apply -f -`", _rights)
+    granted = command("rights", "print the RBAC manifests that the suite needs, for `kubectl apply -f -`", _rights)
     granted.add_argument(
         "use",
         nargs="*",
-        help="what for: look, faults, fences, machines (default: all that the promises of the profile need)",
+        help="look (read-only), faults, fences (NetworkPolicies), machines (nodes); default: what the features need",
     )
-    granted.add_argument("--user", default="", help="who gets them (default: the account `suite` in `holdfast`)")
-    found = command(
-        "discover", "say what runs in a namespace and what is at risk, and write a profile of it", _discover
-    )
-    found.add_argument("-n", "--namespace", required=True, help="the namespace to look at; nothing in it is changed")
+    granted.add_argument("--user", default="", help="user to bind (default: the ServiceAccount `suite` in `holdfast`)")
+    found = command("discover", "list the workloads and risks in a namespace, and generate a profile", _discover)
+    found.add_argument("-n", "--namespace", required=True, help="the namespace to read; nothing in it is changed")
     found.add_argument(
         "-o", "--output", type=Path, metavar="FILE", help="a new file for the profile, else it is printed"
     )
-    profile = command("profile", "say what a run with a profile would find, do and hit; nothing is changed", _profile)
+    profile = command("profile", "validate a profile, and show what a run would test and disrupt; read-only", _profile)
     profile.add_argument("action", choices=["check"], help="compare it with its cluster")
-    profile.add_argument("file", metavar="FILE", help="the file of the profile, or the name of one that is delivered")
+    profile.add_argument(
+        "file", nargs="?", metavar="FILE", help="a profile's file, or a shipped one's name (default: holdfast.yaml)"
+    )
     profile.add_argument("--offline", action="store_true", help="check only the file, and ask no cluster")
-    steps = command("steps", "list the sentences for features, with an example each, and the words that fit", _steps)
-    steps.add_argument("about", nargs="*", help="only what has to do with these words, such as `database` or `svetu`")
+    steps = command("steps", "list the steps, each with an example and the values of its parameters", _steps)
+    steps.add_argument("about", nargs="*", help="filter by these words, such as `database` or the name of a system")
     return parser
 
 
@@ -357,7 +390,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         code = _run(options)
         sys.stdout.flush()
-    except BrokenPipeError:  # whoever read this has seen enough, as `head` does
+    except BrokenPipeError:  # the reader has closed the pipe, as `head` does
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # for what Python still writes when it ends
         return ExitCode.UNREAD
     return code
@@ -373,6 +406,10 @@ def _run(options: argparse.Namespace) -> int:
         print(f"holdfast: a step failed: {failed}. `holdfast doctor` says what is missing here.", file=sys.stderr)
         return ExitCode.PLATFORM_FAILED
     except OSError as error:
+        if error.errno in (errno.EACCES, errno.EROFS, errno.EEXIST, errno.ENOTDIR) and error.filename:
+            remedy = "Check the path and its permissions; HOLDFAST_RUN_DIR names another folder for results."
+            print(f"holdfast: {error.filename}: {error.strerror}. {remedy}", file=sys.stderr)
+            return ExitCode.USAGE
         if error.errno != errno.ENOSPC:
             raise
         print(f"holdfast: the disk is full ({error.filename}). Free some space, then run it again.", file=sys.stderr)

@@ -13,7 +13,7 @@ from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.yaml_files import Unreadable
 from holdfast.profiles import load_profile, profile_names
-from holdfast.profiles.files import file_of
+from holdfast.profiles.files import NO_PROFILE, file_of
 from holdfast.profiles.salvage import contexts_in
 
 Say = Callable[[str], object]
@@ -34,7 +34,9 @@ def check_files(say: Say) -> None:
 def check(say: Say, *, offline: bool) -> int:
     """Checks the chosen profiles, and compares them with their cluster unless `offline`."""
     if not profile_names():
-        raise Refusal("The name of the profile is empty.", "Give its file or its name.", ExitCode.USAGE)
+        raise Refusal(
+            "The name of the profile is empty.", "Give its file or name, or fill in holdfast.yaml.", ExitCode.USAGE
+        )
     check_files(say)
     if offline:
         say("It was not compared with a cluster (--offline).")
@@ -62,7 +64,7 @@ def halt(say: Say, remark: Say) -> int:
     from holdfast.clusters.existing import EXISTING
 
     contexts = [context for name in profile_names() for context in _contexts_of(name, remark)]
-    os.environ.pop(_PROFILE, None)
+    os.environ[_PROFILE] = NO_PROFILE
     if os.environ.get(_CONTEXT) or os.environ.get("HOLDFAST_PLATFORM", "") not in ("", EXISTING):
         contexts = []  # these count before a profile, as for every command
     code = int(ExitCode.OK)

@@ -11,7 +11,7 @@ from typing import Any
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import shipped_and_own
+from holdfast.base.paths import feature_dirs
 
 _TEXTS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")  # the keys that are read
 _HARMS = ("none", "disruptive", "destructive")
@@ -89,7 +89,7 @@ def _catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
     """The content of each file, shipped and the workspace's, with the system that it is named after."""
     found: dict[Path, Any] = {}
     homes: dict[str, str] = {}
-    folders = [folder] if folder else shipped_and_own("features/requirements")
+    folders = [folder] if folder else [home / "requirements" for home in feature_dirs()]
     for file in (one for home in folders for one in sorted(home.glob("[!.]*.yaml"))):  # no editor's files
         try:
             read = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)  # all is text

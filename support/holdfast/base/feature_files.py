@@ -13,7 +13,7 @@ from typing import Any
 
 from behave.parser import Parser, ParserError, State
 
-from holdfast.base.paths import shipped_and_own, workspace_dir
+from holdfast.base.paths import feature_dirs, workspace_dir
 
 _MARKS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
@@ -126,5 +126,5 @@ def unreadable(folder: Path | None = None) -> Iterator[Unreadable]:
 
 
 def _files(folder: Path | None) -> list[Path]:
-    homes = [folder] if folder else shipped_and_own("features")
+    homes = [folder] if folder else feature_dirs()
     return [file for home in homes for file in sorted(home.rglob("*.feature"))]

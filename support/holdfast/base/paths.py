@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from functools import cache
 from pathlib import Path
 
 PROFILE_FILE = "holdfast.yaml"  # the default profile, which also marks the root of a workspace
@@ -60,14 +61,23 @@ def workspace_dir() -> Path:
     return next(marked, shipped_dir() if is_checkout() else here)
 
 
-def shipped_and_own(name: str) -> list[Path]:
-    """The shipped folder of this name and the workspace's, if they exist; in the checkout they are the same."""
-    return [home / name for home in dict.fromkeys((shipped_dir(), workspace_dir())) if (home / name).is_dir()]
+@cache
+def shipped_features() -> list[Path]:
+    """The folders of features that come with holdfast, and with the packages that add a system."""
+    from importlib.metadata import entry_points  # slow to import
+
+    added = (point.load().features for point in entry_points(group="holdfast.systems"))
+    return [shipped_dir() / "features", *(Path(folder).resolve() for folder in added if folder)]
+
+
+def feature_dirs() -> list[Path]:
+    """The shipped folders of features and the workspace's, if it has one; in the checkout that is a shipped one."""
+    return [one for one in dict.fromkeys([*shipped_features(), workspace_dir() / "features"]) if one.is_dir()]
 
 
 def is_own(feature_file: str | Path) -> bool:
     """Whether a feature is the user's rather than a shipped one."""
-    return not Path(os.path.abspath(feature_file)).is_relative_to(shipped_dir() / "features")
+    return not any(map(Path(os.path.abspath(feature_file)).is_relative_to, shipped_features()))
 
 
 project_dir = shipped_dir  # its name in release 0.1

@@ -75,14 +75,14 @@ def settle(say: Callable[[str], object]) -> Choice:
 def settle_profiles(where: Choice) -> Mapping[str, Profile]:
     """The platforms under test of this process and, from now on, of its children, by the names of their profiles.
 
-    Where nobody has named any: those of the reference systems in the cluster, else the usual one. Raises Refusal when
+    If none is named: those of the reference systems in the cluster, else the usual one. Raises Refusal when
     the cluster has to be asked and does not answer.
     """
     if where.profiles:
         return where.profiles
     try:
         names = sorted(delivered(where.connect(Limits().connect)).keys() & set(known_profiles()))
-    except ApiError:  # somebody else's cluster may keep its namespaces to itself
+    except ApiError:  # an existing cluster may forbid listing namespaces
         names = []
     names = names or [USUAL]
     os.environ["HOLDFAST_PROFILE"] = ",".join(names)
@@ -93,7 +93,7 @@ def chosen(*, made: bool = False) -> Choice:
     """What the variables say, else the profile, else the user's kubeconfig, else the project's own cluster.
 
     The last may still have to be made; `made`: as if it were there already. Raises Refusal when what is named does not
-    exist, or when nobody says which of several contexts is meant.
+    exist, or when it is unclear which of several contexts is meant.
     """
     profiles, wanted = {name: load_profile(name) for name in profile_names()}, os.environ.get("HOLDFAST_PLATFORM", "")
     contexts = sorted({one.cluster.context for one in profiles.values() if one.cluster.context})
@@ -109,7 +109,7 @@ def chosen(*, made: bool = False) -> Choice:
         access = read(files).access(context)
         context, server = access.context, str(access.cluster["server"])
     platform = _owner(files, server) or ExistingProvider(files, context)
-    if wanted == EXISTING:  # whoever says so wants its machines left alone
+    if wanted == EXISTING:  # asked for: its nodes must be left alone
         platform = ExistingProvider(files, context)
     elif wanted not in ("", platform.name):
         sentence = f"HOLDFAST_PLATFORM is {wanted}, but HOLDFAST_KUBECONFIG leads to another cluster ({server})."
@@ -190,7 +190,7 @@ def _owner(files: Sequence[Path], server: str = "") -> ClusterProvider | None:
 
 
 def _file(own: ClusterProvider) -> Path:
-    assert own.kubeconfig, "only somebody else's cluster has none"
+    assert own.kubeconfig, "only an existing cluster has none"
     return own.kubeconfig
 
 

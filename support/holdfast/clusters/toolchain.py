@@ -5,9 +5,11 @@ Go and Node come from the PATH if they are new enough, else from conda-forge, el
 
 from __future__ import annotations
 
-import importlib
+import importlib.metadata
+import importlib.util
 import os
 import re
+import shlex
 import shutil
 import sys
 import sysconfig
@@ -15,7 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import cache_dir, project_dir, state_dir
+from holdfast.base.paths import cache_dir, is_checkout, shipped_dir, state_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import conda
 from holdfast.clusters.commands import CommandFailed, run
@@ -74,6 +76,17 @@ def uv() -> str | None:
     return os.environ.get("UV") or shutil.which("uv") or (str(own[-1]) if own else None)
 
 
+def uv_command() -> list[str]:
+    """The command for uv, which installs itself if there is none."""
+    return [found] if (found := uv()) else ["sh", str(shipped_dir() / ".ci" / "uv")]
+
+
+def requirements(extra: str = "") -> list[str]:
+    """What the installed holdfast requires, or what one of its extras adds."""
+    found = (line.partition(";") for line in importlib.metadata.requires("holdfast") or ())
+    return [wanted.strip() for wanted, _, marker in found if (extra in marker if extra else not marker)]
+
+
 def _is_new_enough(tool: Tool, program: str) -> bool:
     try:
         told = run([program, tool.version_flag], env={"GOTOOLCHAIN": "local"}, within=10).stdout
@@ -95,13 +108,18 @@ def _from_extra(program: Path, extra: str, steps: Steps) -> Path:
     """Install the extra into the environment that runs us, unless its program is there."""
     if program.exists():
         return program
-    installer, by_hand = uv(), f"uv sync --inexact --extra {extra}"
-    if not installer:
+    by_hand = f"uv sync --inexact --extra {extra}"
+    command = [*uv_command(), "sync", "--quiet", "--frozen", "--inexact", "--no-dev", "--extra", extra]
+    if not is_checkout():  # a wheel has no lock file
+        by_hand = shlex.join(["pip", "install", *requirements(extra)])
+        pip = [sys.executable, "-m", "pip"] if importlib.util.find_spec("pip") else []
+        installer = [*pip, "install"] if pip else [*uv_command(), "pip", "install", f"--python={sys.executable}"]
+        command = [*installer, "--quiet", *requirements(extra)]
+    elif not uv():
         raise Refusal(f"{program.name} is not installed.", f"Run: {by_hand}", ExitCode.BUILD_FAILED)
-    flags = ["--quiet", "--frozen", "--inexact", "--no-dev", "--extra", extra]
     with steps.step(f"fetching {program.name} with the Python extra `{extra}`", usually_s=10):
         try:
-            run([installer, "sync", *flags], cwd=project_dir(), env={"UV_PROJECT_ENVIRONMENT": sys.prefix})
+            run(command, cwd=shipped_dir() if is_checkout() else None, env={"UV_PROJECT_ENVIRONMENT": sys.prefix})
         except CommandFailed as failed:
             raise Refusal(
                 f"{program.name} could not be fetched: {failed}.",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import codecs
 import difflib
 import os
 import re
@@ -10,7 +11,9 @@ from typing import Any
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import examples_dir
+from holdfast.base.paths import PROFILE_FILE, examples_dir, workspace_dir
+
+NO_PROFILE = ","  # as HOLDFAST_PROFILE: an empty list, so that the workspace's is not read either
 
 _CURLY = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb"  # quotes of word processors and chats
 _CURLY_QUOTED = re.compile(f"[{_CURLY}]([^{_CURLY}]*|.*[{_CURLY}])", re.DOTALL)
@@ -18,13 +21,14 @@ _INVISIBLE = "\u00a0\u202f\u200b\u2060\ufeff"
 
 
 def known_profiles() -> list[str]:
-    """Names of the profiles that come with the suite; those of set-ups are used only when somebody names them."""
+    """Names of the profiles that come with the suite; those of set-ups are used only when they are named."""
     return list(_profiles_in(examples_dir()))
 
 
 def profile_names() -> list[str]:
-    """The profiles that HOLDFAST_PROFILE lists, for `load_profile`; a path means the same in every folder."""
-    named = [name.strip() for name in os.environ.get("HOLDFAST_PROFILE", "").split(",")]
+    """The profiles that HOLDFAST_PROFILE lists, else the workspace's, for `load_profile`; paths are absolute."""
+    listed = os.environ.get("HOLDFAST_PROFILE")
+    named = [name.strip() for name in listed.split(",")] if listed else _of_workspace()
     whole = [str(Path(os.path.expanduser(name)).absolute()) if _is_path(name) else name for name in named if name]
     return list(dict.fromkeys(whole))
 
@@ -44,6 +48,13 @@ def file_of(name: str) -> Path:
 def read(file: Path) -> yaml_files.Document:
     """What stands in the file of a profile. Raises Unreadable."""
     return yaml_files.read(file, unquoted=_as_meant)
+
+
+def _of_workspace() -> list[str]:
+    """Its holdfast.yaml, unless that has only comments, as the template of `holdfast init`."""
+    file = workspace_dir() / PROFILE_FILE
+    lines = file.read_bytes().removeprefix(codecs.BOM_UTF8).splitlines() if file.is_file() else []
+    return [str(file)] if any(line.strip()[:1] not in (b"", b"#") for line in lines) else []
 
 
 def _named() -> dict[str, Path]:

@@ -6,6 +6,7 @@ import os
 from datetime import UTC, datetime
 from pathlib import Path
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import workspace_dir
 
 RUN_DIR_VARIABLE = "HOLDFAST_RUN_DIR"
@@ -13,8 +14,26 @@ _BEGUN = "%Y%m%dT%H%M%SZ"  # how the name of a run's folder begins
 
 
 def reports_dir() -> Path:
-    """The folder of all reports in the workspace."""
-    return workspace_dir() / "reports"
+    """The folder of all reports: `reports` in the workspace, or $HOLDFAST_RUN_DIR if that one is read-only."""
+    usual, named = workspace_dir() / "reports", named_run_dir()
+    return named if named and not _is_writable(usual) else usual
+
+
+def named_run_dir() -> Path | None:
+    """The folder that $HOLDFAST_RUN_DIR names, if it is set."""
+    return Path(named).expanduser().absolute() if (named := os.environ.get(RUN_DIR_VARIABLE)) else None
+
+
+def refuse_unwritable() -> None:
+    """Raises Refusal before a run whose results could not be saved."""
+    if not _is_writable(folder := results_dir()):
+        remedy = f"Set {RUN_DIR_VARIABLE} to a writable folder."
+        raise Refusal(f"Results cannot be written to {folder.parent}.", remedy, ExitCode.USAGE)
+
+
+def _is_writable(folder: Path) -> bool:
+    existing = next(one for one in (folder, *folder.parents) if os.path.exists(one))
+    return existing.is_dir() and os.access(existing, os.W_OK)
 
 
 def new_run_dir(run_id: str, home: Path | None = None) -> Path:
@@ -34,5 +53,4 @@ def when_run(name: str) -> str:
 
 def results_dir() -> Path:
     """Where this run's results go: `results` in the folder that $HOLDFAST_RUN_DIR names, else `reports/results`."""
-    run_dir = os.environ.get(RUN_DIR_VARIABLE)
-    return Path(run_dir).absolute() / "results" if run_dir else reports_dir() / "results"
+    return (named_run_dir() or reports_dir()) / "results"

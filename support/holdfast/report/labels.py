@@ -15,6 +15,7 @@ from allure_commons.utils import md5, platform_label
 from behave.model import ScenarioOutlineBuilder, Tag
 
 from holdfast.base.catalogue import promises
+from holdfast.base.paths import is_own
 
 # The id of a promise as tags carry it: JS-205, JS-1152, JS-H-09, JS-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
@@ -22,6 +23,7 @@ REQUIREMENT_LABEL = "requirement"  # under which a result carries it
 OUTSIDE = "suite"  # what a feature belongs to that lies in no folder of a system
 AROUND, WHOLE = "around the scenarios", "The run as a whole"  # where trouble of no scenario is filed, and its name
 SUBJECT_LABEL = "subject"  # under which a result says of whom it speaks
+OWN_LABEL = "own"  # file and line of a scenario that is not shipped
 # Tags for behave itself, not for readers.
 _HIDDEN = ("fixture.", "use.with_", "not.with_", "active.with_")
 _BOLD = re.compile(r"\*\*(.+?)\*\*")
@@ -82,6 +84,8 @@ def labels_of(scenario: Any) -> list[Label]:
     labels += [Label(name=REQUIREMENT_LABEL, value=tag) for tag in tags_of(scenario) if REQUIREMENT.fullmatch(tag)]
     if subject := str(getattr(scenario.feature, "subject", "")):
         labels.append(Label(name=SUBJECT_LABEL, value=subject))
+    if is_own(scenario.filename):
+        labels.append(Label(name=OWN_LABEL, value=str(scenario.location)))
     return filed_under(scenario.feature, rule_of(scenario), labels)
 
 

@@ -24,7 +24,7 @@ from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import toolchain
 from holdfast.report import excerpt
-from holdfast.report.folders import reports_dir
+from holdfast.report.folders import named_run_dir, reports_dir
 from holdfast.report.redaction import redact_tree
 
 # Seconds. Installing 159 small packages took 10 s, rendering 14 s for 4,500 scenarios: what needs longer hangs.
@@ -107,7 +107,9 @@ def build_run(run_dir: Path, *, run_name: str, first_page: str = "") -> Path:
 
 
 def newest_results() -> Path:
-    """The folder with the newest results, also of a plain `behave`."""
+    """The folder with the newest results, also of a plain `behave`; those in $HOLDFAST_RUN_DIR if it is set."""
+    if named := named_run_dir():
+        return named / "results"
     found = [*(reports_dir() / "runs").glob("*/results"), reports_dir() / "results"]
     return max((each for each in found if any(each.glob("*-result.json"))), key=_written, default=found[-1])
 

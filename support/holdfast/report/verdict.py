@@ -47,6 +47,8 @@ class Result:
     start: int = 0  # as `stop`
     uuid: str = ""
     harmful: bool = False  # whether it is one that breaks something
+    own: str = ""  # file and line, if it is a user's own scenario
+    feature: str = ""
 
     @property
     def page(self) -> str:
@@ -202,9 +204,11 @@ def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iter
     """The verdict over these promises for every subject of which a result speaks.
 
     `promises`: id -> folder of features; a folder that was run for nobody does not count. `written` says how many
-    scenarios the features have for each.
+    scenarios the features have for each. A user's own scenario without an id of its folder is a promise in itself.
     """
     ended = list(results)
+    alone = [one for one in ended if one.own and one.folder not in map(promises.get, one.promises)]
+    ended = [one for one in ended if one not in alone]
     seen = sorted({(one.folder, one.subject) for one in ended if one.promises and _speaks(one)})
     pairs = [(promise, subject) for folder, subject in seen for promise, home in promises.items() if home == folder]
     found: dict[tuple[str, str], list[Result]] = {pair: [] for pair in pairs}
@@ -216,7 +220,8 @@ def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iter
         if not known and result.status not in ("passed", "skipped"):
             around.append(result)
     judged = [Judged(one, written.get(one, 0), own, subject) for (one, subject), own in found.items()]
-    return Verdict(judged, around)
+    alone.sort(key=lambda one: (one.subject, one.feature, one.start))
+    return Verdict([*judged, *(Judged(one.own, 1, [one], one.subject) for one in alone if _speaks(one))], around)
 
 
 def _speaks(result: Result) -> bool:
@@ -246,4 +251,6 @@ def result_of(told: Mapping[str, Any]) -> Result:
         start=int(told.get("start", 0)),
         uuid=str(told.get("uuid", "")),
         harmful=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
+        own=str(filed.get("own", "")),
+        feature=str(filed.get("feature", "")),
     )

@@ -1,20 +1,21 @@
-"""The verdict over this project's own catalogue and features, and the page of the catalogue made from it."""
+"""The verdict over the catalogue and the features, and the page of the catalogue made from it."""
 
 from __future__ import annotations
 
 import contextlib
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
-from holdfast.base.catalogue import document, promises
+from holdfast.base.catalogue import Promise, document, promises
 from holdfast.base.feature_files import features_of
+from holdfast.base.paths import is_own
 from holdfast.clusters.sabotage import Sabotage
 from holdfast.clusters.sabotage import catalogue as sabotages_of
 from holdfast.clusters.systems import every
 from holdfast.report import first_page, folders, report
 from holdfast.report.catalogue_page import Breakage, Entry, render, write_page
 from holdfast.report.chat import messages
+from holdfast.report.labels import bare_name_of, system_of
 from holdfast.report.metrics import read_answers, read_use
 from holdfast.report.outages import read_failures
 from holdfast.report.proofs import read_proofs
@@ -29,11 +30,12 @@ _EARLIER_RUNS = 30  # that are looked through for the last word on a promise: ab
 def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
     """Names of the scenarios, rows of outlines each for itself, that check each promise in a whole run."""
     found: dict[str, list[str]] = {}
-    for _, feature in features_of(features):
+    for file, feature in features_of(features):
         for scenario in feature.walk_scenarios():
             tags = {str(tag) for tag in scenario.effective_tags}
             for promise in promise_ids(tags) if tags.isdisjoint(("wip", "nightly")) else ():
-                found.setdefault(promise, []).append(_plain(scenario))
+                if features or not is_own(file) or promises()[promise].system == system_of(str(file)):  # as `judge`
+                    found.setdefault(promise, []).append(bare_name_of(scenario))
     return found
 
 
@@ -50,7 +52,7 @@ def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) 
 
 def coverage_lines(verdict: Verdict) -> list[str]:
     """How much of what the owners' documents name appears with a promise that was checked, and what does not."""
-    judged = {promises()[one.id].system for one in verdict.judged}
+    judged = {promises()[one.id].system for one in verdict.judged if one.id in promises()}
     groups: dict[str, dict[str, bool]] = {}
     for part in document():
         if part.system in judged:
@@ -92,7 +94,9 @@ def without_results(words: str) -> None:
 def build_report(run_dir: Path, verdict: Verdict) -> Path:
     """Renders the report of a run with its first page."""
     results = run_dir / "results"
-    page = first_page.render(verdict, promises(), read_failures(results), read_answers(results), read_use(run_dir))
+    known = {one.own: Promise(one.own, one.name, one.feature, "none") for one in read_results(results) if one.own}
+    known |= promises()
+    page = first_page.render(verdict, known, read_failures(results), read_answers(results), read_use(run_dir))
     name = ", ".join(filter(None, verdict.subjects)) or "nothing was checked"
     return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=page)
 
@@ -165,7 +169,3 @@ def _sabotages() -> list[Sabotage]:
 
 def _checked(judged: Judged) -> bool:
     return judged.state in ("kept", "kept in part", "broken")
-
-
-def _plain(scenario: Any) -> str:
-    return str(scenario.name).split(" -- @", 1)[0].rstrip()

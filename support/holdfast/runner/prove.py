@@ -15,7 +15,7 @@ from pathlib import Path
 
 from holdfast.base import locks
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import project_dir
+from holdfast.base.paths import examples_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import bring_up, choice, delivery, systems
 from holdfast.clusters.base import ClusterProvider
@@ -132,7 +132,7 @@ def _add_programs(
         bring_up.deliverable([system], platform, steps)
         if system.home in (systems.SHIPPED, systems.SETUPS):
             one = tried[0]
-            profile = load_profile(str(project_dir() / one.profile) if one.profile else system.name)
+            profile = load_profile(_profile_of(one) or system.name)
             words = [*(["--tags", _tags(one.must_fail)] if one.must_fail else []), *selection]
             scenarios = provision.chosen_scenarios(words, [profile])
             provision.add_programs(scenarios, platform, steps, also_for_smoke=bool(one.must_fail))
@@ -180,9 +180,7 @@ def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[st
     run_dir = folders.new_run_dir(sabotage.id.lower())
     environment = {
         folders.RUN_DIR_VARIABLE: str(run_dir),
-        "HOLDFAST_PROFILE": str(project_dir() / sabotage.profile)
-        if sabotage.profile
-        else system.as_variant(*sabotage.overlays).profile(run_dir),
+        "HOLDFAST_PROFILE": _profile_of(sabotage) or system.as_variant(*sabotage.overlays).profile(run_dir),
     }
     # A harmless variant leaves everything green that its profile promises.
     concerned = ["--tags", _tags(promises)] if promises else []
@@ -205,6 +203,11 @@ def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[st
     if not complaints:
         shutil.rmtree(run_dir, ignore_errors=True)  # the newest run is that of a healthy system again
     return not complaints
+
+
+def _profile_of(sabotage: Sabotage) -> str:
+    """The file of its own profile, if it has one; catalogues name it from the root of the checkout."""
+    return sabotage.profile and str(examples_dir().parent / sabotage.profile.removeprefix("support/"))
 
 
 def _tags(promises: Iterable[str]) -> str:

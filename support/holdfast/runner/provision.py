@@ -7,34 +7,26 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import AbstractContextManager, suppress
 from functools import partial
 
-from behave.configuration import Configuration
-
 from holdfast.base import locks
 from holdfast.base.errors import Refusal
-from holdfast.base.feature_files import features_of
-from holdfast.base.paths import state_dir, workspace_dir
+from holdfast.base.paths import state_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import bring_up, load_generator, optional, systems
 from holdfast.clusters.base import ClusterProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.profiles import Profile
-from holdfast.report.labels import system_of
 from holdfast.runner.order import chosen_tags
-from holdfast.runner.tags import spelt_out
+from holdfast.runner.reading import selection
+from holdfast.runner.subjects import runs_for
 
 Tags = set[str]
 
 
-def chosen_scenarios(arguments: Sequence[str], profiles: Iterable[Profile]) -> list[Tags]:
+def chosen_scenarios(arguments: Sequence[str], profiles: Collection[Profile]) -> list[Tags]:
     """The tags of each scenario that behave will choose with these arguments and that one of the profiles promises."""
-    config, promised = spelt_out(Configuration([*arguments])), {word for one in profiles for word in one.promises}
-    places = [os.path.normpath(workspace_dir() / path.partition(":")[0]) for path in config.paths]
-    found = [
-        feature
-        for file, feature in features_of()
-        if system_of(str(file)) in promised and any(file.is_relative_to(place) for place in places)
-    ]
-    return chosen_tags(found, config)
+    named = selection.named_features(arguments)
+    found = [feature for file, feature in named if any(runs_for(file, one) for one in profiles)]
+    return chosen_tags(found, selection.settings_of(arguments))
 
 
 def add_programs(

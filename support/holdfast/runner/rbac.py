@@ -16,7 +16,7 @@ from holdfast.kube.kinds import Json, kind_of
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
-from holdfast.report.labels import system_of
+from holdfast.runner.subjects import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")
 ALWAYS = "look"
@@ -51,7 +51,7 @@ def uses_of(tags: Iterable[Collection[str]], absent: Collection[str] = ()) -> li
 
 def uses_promised(profile: Profile, *, machines: bool = True) -> list[str]:
     """The uses that the scenarios have that this platform promises. `machines`: whether any could be made to fail."""
-    promised = [feature for file, feature in features_of() if system_of(str(file)) in profile.promises]
+    promised = [feature for file, feature in features_of() if runs_for(file, profile)]
     tags = [{str(tag) for tag in one.effective_tags} for feature in promised for one in feature.walk_scenarios()]
     return uses_of(tags, without_means(profile, machines=machines))
 

@@ -17,6 +17,7 @@ from holdfast.report.verdict import result_of
 
 ARGUMENTS = ("-D", "only_failed=yes")  # for behave, beside the folder of the run in HOLDFAST_RUN_DIR
 DONE = "done"  # for behave's -D: scenarios that this run has judged already in a pod that was lost, with commas
+OWN = "*"  # among folders of features: a user's own, which run for any profile
 RED_STEP = ".red"  # ends the name of a file beside the results
 
 
@@ -27,7 +28,7 @@ def last_run() -> tuple[Path, set[str]]:
     if not red:
         sentence = f"Nothing was red in the last run ({results.parent.name}), so nothing is run again."
         raise Refusal(sentence, "Without --failed everything is run.", ExitCode.NOTHING_RUN)
-    return results.parent, {one.folder for one in red}
+    return results.parent, {OWN if one.own else one.folder for one in red}
 
 
 def note_red_step(config: Any, scenario: Any, step: Any) -> None:

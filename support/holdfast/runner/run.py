@@ -13,7 +13,7 @@ from typing import Any
 from holdfast.base import interrupts, locks
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of, unreadable
-from holdfast.base.paths import workspace_dir
+from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import settings_from
 from holdfast.clusters import bring_up, choice, systems
@@ -30,7 +30,7 @@ from holdfast.report.dead_workers import report_run
 from holdfast.report.labels import system_of
 from holdfast.report.summary import post
 from holdfast.report.verdict import Verdict, last_told
-from holdfast.runner import conclusion, provision, rerun
+from holdfast.runner import conclusion, provision, rerun, workspace
 from holdfast.runner.order import SEED_VARIABLE, chosen_tags
 from holdfast.runner.reading import selection
 
@@ -97,6 +97,11 @@ def _test(
     """The exit code, and the folder of the run."""
     settings = settings_from()
     last, folders = rerun.last_run() if failed else (None, _folders(arguments))
+    named = places.named_run_dir()
+    places.refuse_unwritable()
+    if named and not failed and any((named / "results").glob("*-result.json")):
+        sentence = f"{places.RUN_DIR_VARIABLE} names {named}, which holds the results of another run."
+        raise Refusal(sentence, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
     where = choice.settle(steps.say)
     platform = where.platform
     with locks.cluster_for(f"the run {settings.run}", platform.name, steps.say):
@@ -104,12 +109,14 @@ def _test(
             provision.add_programs(provision.chosen_scenarios(arguments, _profiles(where).values()), platform, steps)
         meanwhile = tuple if platform.name == EXISTING else _install_renderer
         bring_up.up(lambda: _needed(where, folders), nodes, platform, steps, meanwhile)
-        run_dir = last or places.new_run_dir(settings.run)
+        run_dir = last or named or places.new_run_dir(settings.run)
+        run_dir.mkdir(parents=True, exist_ok=True)
         environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         environment |= {} if seed is None else {SEED_VARIABLE: str(seed)}
         profiles = choice.settle_profiles(where)
         jobs = jobs or min(profile.jobs for profile in profiles.values())
-        words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *rerun.ARGUMENTS[: 2 * failed], *arguments]
+        words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *rerun.ARGUMENTS[: 2 * failed]]
+        words += [word for word in arguments if word != workspace.RUNNER]
         with use_measured(run_dir, where.connect, profiles), warning.passed_on(run_dir / "results", tell):
             code = _behave_in_cluster(words, environment, where, steps) if in_cluster else behave(words, environment)
     return code, run_dir
@@ -119,7 +126,8 @@ def _without_results(words: str, config: Any) -> str:
     """Leaves these words where CI would find the outcome of an earlier run, and returns them."""
     conclusion.without_results(words)
     if config and config.junit:
-        junit.write_trouble(words, _junit_file(config))
+        with suppress(OSError):  # the console has said them
+            junit.write_trouble(words, _junit_file(config))
     return words
 
 
@@ -134,7 +142,7 @@ def _install_renderer() -> None:
 
 
 def _notify(address: str, text: str, steps: Steps) -> None:
-    """The outcome stays what it is when nobody hears of it."""
+    """A webhook that fails does not change the outcome."""
     if address and (why := post(text, address)):
         steps.say(f"The address of --notify was not told: {why}")
 
@@ -199,7 +207,8 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
 def _folders(arguments: Sequence[str]) -> set[str]:
     """The folders of the features of which behave will choose scenarios with these arguments."""
     config = selection.settings_of(arguments)
-    return {system_of(str(file)) for file, feature in features_of() if chosen_tags([feature], config)}
+    found = [*features_of(), *selection.named_features(arguments)]
+    return {rerun.OWN if is_own(file) else system_of(str(file)) for file, one in found if chosen_tags([one], config)}
 
 
 def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
@@ -211,11 +220,11 @@ def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
 
 def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.System]:
     """The reference systems and set-ups that promise one of these folders of features."""
-    promising = {name: one for name, one in _profiles(where).items() if folders & set(one.promises)}
+    promising = {name: one for name, one in _profiles(where).items() if folders & {*one.promises, rerun.OWN}}
     named = [word for name, one in promising.items() for word in (name, *one.promises)]
     namespaces = {one.cluster.namespace for one in promising.values()}
     if namespaces - {one.namespace for one in systems.among(named)} and where.platform.name != EXISTING:
-        with suppress(Refusal, ApiError):  # a set-up that somebody's own profile describes must not be put to sleep
+        with suppress(Refusal, ApiError):  # a set-up that a user's profile describes must not be put to sleep
             named += [name for name, home in systems.delivered(where.connect()).items() if home in namespaces]
     return systems.among(named)
 

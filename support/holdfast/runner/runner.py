@@ -1,4 +1,4 @@
-"""The runner that `pyproject.toml` names: behave's own, with a sentence for what it cannot read, and our exit codes."""
+"""behave's runner with the shipped features and steps, checks before the first scenario, and our exit codes."""
 
 from __future__ import annotations
 
@@ -11,18 +11,24 @@ from pathlib import Path
 from typing import Any
 
 from behave import parser
+from behave.pathutil import select_subdirectories
 from behave.reporter.junit import JUnitReporter
 from behave.reporter.summary import SummaryReporter
 from behave.runner import Runner, the_step_registry
+from behave.runner_util import load_step_modules
+from behave.step_registry import AmbiguousStep
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.interrupts import end_with_caller
 from holdfast.base.limits import Limits
-from holdfast.base.paths import workspace_dir
+from holdfast.base.paths import shipped_dir, workspace_dir
 from holdfast.clusters import choice
+from holdfast.profiles import load_profile, profile_names
 from holdfast.report import junit
 from holdfast.report.console import print_anything
+from holdfast.report.folders import refuse_unwritable
+from holdfast.runner import workspace
 from holdfast.runner.order import is_chosen
 from holdfast.runner.reading import mistakes, selection
 from holdfast.runner.reading.spelling import respell
@@ -32,8 +38,8 @@ from holdfast.runner.scenario_checks import (
     refuse_hidden_harm,
     unknown_sentences,
 )
-from holdfast.runner.subjects import subject_of
-from holdfast.runner.tags import refuse_unknown, refuse_unknown_tags, spelt_out, tags_in
+from holdfast.runner.subjects import runs_for, subject_of
+from holdfast.runner.workspace import refuse_foreign_start as refuse_foreign_start  # environment.py of release 0.1
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
@@ -93,13 +99,54 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if self.config.junit and not self.config.dry_run:
             junit.write_trouble(words, Path(self.config.junit_directory) / junit.FILE)
 
+    def setup_paths(self) -> None:
+        """Features run with the workspace's hooks and steps wherever they lie, unless they have their own."""
+        if workspace.is_foreign(self.config.paths):
+            super().setup_paths()
+            return
+        hooked = (home for home in workspace.homes() if (home / self.config.environment_file).is_file())
+        self.base_dir = self.config.base_dir = str(next(hooked, workspace_dir()))
+        self.path_manager.add(str(workspace_dir()))
+        self.config.paths = workspace.places(self.config.paths, sys.stderr.write)
+
+    def load_hooks(self, filename: str | None = None) -> None:
+        """Ours, combined with those of the workspace's environment.py if there is one."""
+        super().load_hooks(filename)
+        if self._is_ours():
+            from holdfast.runner import hooks  # takes seconds, which an early refusal must not wait for
+
+            workspace.combine_hooks(self.hooks, {name: getattr(hooks, name) for name in hooks.__all__})
+
+    def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
+        """The shipped steps, then the workspace's."""
+        # An environment.py of release 0.1 registers the types itself, and its steps/ holds all steps.
+        if not self._is_ours() or ("vocabulary" in self.hooks and "lifecycle" in self.hooks):
+            super().load_step_definitions(extra_step_paths)
+            return
+        from holdfast.runner import vocabulary
+
+        vocabulary.load(None if "about" in self.config.userdata else self._files_in_play())
+        folders = [home / self.config.steps_dir for home in workspace.homes() if home != shipped_dir()]
+        own = [str(folder) for folder in folders if folder.is_dir()]
+        if self.config.use_nested_step_modules:
+            own += [below for folder in own for below in select_subdirectories(folder)]
+        try:
+            load_step_modules([*own, *(extra_step_paths or ())])
+        except AmbiguousStep as error:
+            raise Refusal(f"A step is defined twice: {error}.", "Reword or remove yours.", ExitCode.USAGE) from error
+
+    def _files_in_play(self) -> list[str]:
+        """The features whose steps are needed: in a real run not those that no chosen profile promises."""
+        files = [one.filename for one in selection.locations(self.config, lambda _: None)]
+        profiles = [] if self.config.dry_run else [load_profile(name) for name in profile_names()]
+        return [file for file in files if not profiles or any(runs_for(file, one) for one in profiles)]
+
     def run_with_paths(self) -> bool:
         """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
         if self._is_ours():
-            refuse_unknown_tags(self.config.tags or [])
-            spelt_out(self.config)
-            selection.locations(self.config, lambda _: None)
+            selection.refuse_mistakes_of(self.config)
             if not self.config.dry_run:
+                refuse_unwritable()
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)
         return bool(super().run_with_paths())
 
@@ -112,8 +159,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         mistakes.refuse(mistakes.steps_in_descriptions(meant, the_step_registry))
         respell(self._chosen(), the_step_registry)
         if self._is_ours():
-            for feature in self.features:  # also those that lie outside of the folder of features
-                refuse_unknown(tags_in(feature), feature.filename)
             refuse_hidden_harm(self.features, self.config, the_step_registry)
             refuse_foreign_parts(self.features, self.config, the_step_registry)
         if self.config.dry_run:
@@ -128,8 +173,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         return self.run_all()
 
     def _is_ours(self) -> bool:
-        """Features of others have hooks, tags and steps of their own."""
-        return Path(self.base_dir).resolve() == workspace_dir()
+        """False for another behave project, which has its own hooks, tags and steps."""
+        return Path(self.base_dir).resolve() in workspace.homes()
 
     def _try_out(self) -> bool:
         """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
@@ -183,17 +228,6 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
 def _is_due(scenario: Any) -> bool:
     return not any(map(_PUT_OFF.fullmatch, scenario.effective_tags))
-
-
-def refuse_foreign_start(runner: object, home: Path) -> None:
-    """Raises Refusal when behave runs the project in the folder `home` without its settings, or with other code."""
-    if home.resolve() != workspace_dir():
-        sentence = f"This behave belongs to another checkout, {workspace_dir()}."
-        raise Refusal(
-            sentence, f"Remove {home / '.venv'} if it is a copy, and run `.ci/uv sync` there.", ExitCode.USAGE
-        )
-    if not isinstance(runner, HoldfastRunner):
-        raise Refusal("behave finds its settings only in the project's folder.", f"Run it in {home}.", ExitCode.USAGE)
 
 
 def exit_code(features: Iterable[Any]) -> ExitCode:

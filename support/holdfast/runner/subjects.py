@@ -1,6 +1,7 @@
 """Of whom a scenario speaks: a feature runs for every platform that promises its folder.
 
-Where the folder is named like a section of the profile, it runs for every entry of that section.
+Where the folder is named like a section of the profile, it runs for every entry of that section. A user's own feature
+needs no promise: it runs for every profile, unless it lies in the folder of a shipped system.
 """
 
 from __future__ import annotations
@@ -14,7 +15,9 @@ from typing import Any
 
 from behave.model import Tag
 
+from holdfast.base.paths import PROFILE_FILE, is_own
 from holdfast.profiles import GENERAL, Profile
+from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import OUTSIDE, system_of
 from holdfast.runner.agreed_limits import apply_limits
 
@@ -49,17 +52,24 @@ def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) 
     """
     found: list[Any] = []
     for feature in features:
-        subjects = _subjects(system_of(str(feature.filename)), profiles)
+        subjects = _subjects(str(feature.filename), profiles)
         found += [_made_for(feature, subject, profiles) for subject in subjects]
     places = [*profiles, ""]
     return sorted(found, key=lambda feature: places.index(subject_of(feature).profile))
 
 
-def _subjects(folder: str, profiles: Mapping[str, Profile]) -> list[Subject]:
-    if folder == OUTSIDE:
+def runs_for(file: str | Path, profile: Profile) -> bool:
+    """Whether the feature in this file is run for a profile."""
+    folder = system_of(str(file))
+    return folder in profile.promises or (is_own(file) and folder not in SYSTEMS)
+
+
+def _subjects(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
+    folder = system_of(file)
+    if folder == OUTSIDE and not is_own(file):
         return [Subject()]
     titles = _titles(profiles)
-    promising = {name: profile for name, profile in profiles.items() if folder in profile.promises}
+    promising = {name: profile for name, profile in profiles.items() if runs_for(file, profile)}
     if folder not in GENERAL:
         found = [Subject(name, title=titles[name], named=len(promising) > 1) for name in promising]
     else:
@@ -72,9 +82,10 @@ def _subjects(folder: str, profiles: Mapping[str, Profile]) -> list[Subject]:
     return found or [Subject(missing=f"{folder} is not delivered: no profile of this run {who}")]
 
 
-def _titles(profiles: Iterable[str]) -> dict[str, str]:
-    """What each profile is called: a file by its name, unless two are called the same."""
+def _titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
+    """The title of each profile: its file's stem (for holdfast.yaml its namespace), unless two would share it."""
     short = {name: Path(name).stem if "/" in name else name for name in profiles}
+    short |= {name: one.cluster.namespace for name, one in profiles.items() if Path(name).name == PROFILE_FILE}
     number = Counter(short.values())
     return {name: title if number[title] == 1 else name for name, title in short.items()}
 

@@ -1,7 +1,7 @@
-"""The closed registry of tags: what each one means, and what it does.
+"""The registry of tags: what each one means, and what it does.
 
-A tag that is not in here refuses the run: a misspelt tag would otherwise select nothing, or let a scenario run that
-should not.
+In shipped features and in --tags an unknown tag refuses the run: a misspelt one would select nothing, or let a scenario
+run that should not. A user's own features may have any tag that does not look like a misspelt one of ours.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import tomllib
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import date
+from functools import cache
 from pathlib import Path
 from typing import Any, Literal
 
@@ -23,7 +24,7 @@ from behave.tag_expression import make_tag_expression
 from holdfast.base.catalogue import promises, selections
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.paths import workspace_dir
+from holdfast.base.paths import is_own, workspace_dir
 from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import Postgres, Profile, Redis, Section
 from holdfast.profiles.own import own_sections
@@ -83,13 +84,18 @@ def _profile_needs() -> dict[str, str]:
         f"needs.{section.__name__.lower()}.{name}": str(section.model_fields[name].description)
         for name, section in _PARTS.items()
     }
-    own = {
-        f"needs.own.{name}": str(field.description)
+    return allowed | there
+
+
+@cache
+def needs_of_systems() -> list[Tag]:
+    """The tags for the switches under a profile's `own`. Not in REGISTRY, because this imports every system."""
+    return [
+        Tag(f"needs.own.{name}", "needs", str(field.description))
         for model in own_sections().values()
         for name, field in model.model_fields.items()
         if field.annotation is bool or field.default is None
-    }
-    return allowed | there | own
+    ]
 
 
 def own_tags(project: Path) -> list[Tag]:
@@ -127,7 +133,8 @@ def find(word: str) -> Tag | None:
     """The registry's entry for a tag without @, or for the id of a promise; None when there is none."""
     if word in promises():
         return Tag(word, "trace", promises()[word].title)
-    return next((tag for tag in REGISTRY if tag.covers(word)), None)
+    known = needs_of_systems() if word.startswith("needs.own.") else REGISTRY
+    return next((tag for tag in known if tag.covers(word)), None)
 
 
 def needs(tags: Iterable[str]) -> list[Tag]:
@@ -161,15 +168,15 @@ def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()
     for word in words:
         if find(word) or word in also:
             continue
-        known = [*(tag.name for tag in REGISTRY), *promises(), *also]
+        known = [*(tag.name for tag in (*REGISTRY, *needs_of_systems())), *promises(), *also]
         close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
         remedy = f"Did you mean @{close[0]}? " if close else ""
-        own = f'One of your own belongs into pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
+        own = f'To keep it, declare it in pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
         raise Refusal(f"The tag @{word} ({origin}) is not known.", remedy + own, ExitCode.UNKNOWN_TAG)
 
 
 def origin_of(expression: str) -> str:
-    """Where a selection was written: nobody looks for a file of settings who has typed no tag."""
+    """Where a tag expression comes from: the command line, or one of behave's configuration files."""
     if not any(expression in word for word in sys.argv):
         for name in config_filenames():
             if expression in Path(name).read_text(encoding="utf-8", errors="replace"):
@@ -191,12 +198,26 @@ def words_of_selection(expressions: Iterable[str]) -> list[str]:
     return found
 
 
-def refuse_unknown_tags(selection: Iterable[str], features: Path | None = None) -> None:
-    """Raises Refusal for the first unknown tag on the command line, then in any feature file of the project."""
+def refuse_unknown_tags(
+    selection: Iterable[str], features: Path | None = None, named: Iterable[tuple[Path, Any]] = ()
+) -> None:
+    """Raises Refusal for the first unknown tag in --tags, then in the workspace's features and the `named` ones."""
+    found = [
+        *features_of(features or workspace_dir() / "features"),
+        *named,
+    ]  # an unreadable file is the runner's business
+    free = set() if features else {tag for file, feature in found if is_own(file) for tag in tags_in(feature)}
     for expression in selection:
-        refuse_unknown(words_of_selection([expression]), origin_of(expression), selections())
-    for file, feature in features_of(features):  # a file that cannot be read is the runner's business
-        refuse_unknown(tags_in(feature), file.name)
+        refuse_unknown(words_of_selection([expression]), origin_of(expression), {*selections(), *free})
+    for file, feature in found:
+        refuse_unknown(filter(_looks_like_ours if is_own(file) and not features else None, tags_in(feature)), file.name)
+
+
+def _looks_like_ours(tag: str) -> bool:
+    """Whether it is meant to guard a scenario: misspelt, it would let one run that must be skipped or run alone."""
+    guards = [one for one in ("disruptive", "destructive") if abs(len(one) - len(tag)) <= 2]
+    near = difflib.get_close_matches(tag.lower(), guards, cutoff=0.8)
+    return bool(near or re.match(r"needs?\.|quarantine\.until", tag.lower()))
 
 
 def spelt_out(config: Any) -> Any:

@@ -160,7 +160,7 @@ def test_a_red_step_stays_red_when_its_pod_is_lost(tmp_path: Path, monkeypatch: 
     files = {"environment.py": _HOOKS, "steps/a.py": STEPS, "features/a.feature": feature}
     project = archives.packed({f"{agent.PROJECT}/{name}": text for name, text in files.items()})
     monkeypatch.setattr(archives, "packages", lambda *_: project)
-    monkeypatch.setattr(run, "_CHECKOUT", ())
+    monkeypatch.setattr(archives, "suite", lambda *_: {})
     monkeypatch.setattr(run, "_EVERY_S", 0.0)
     monkeypatch.setattr(run._Run, "_await_repair", lambda _: None)
     job: Any = TwoPods(tmp_path, monkeypatch)

@@ -5,16 +5,34 @@ from __future__ import annotations
 import io
 import tarfile
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from importlib.metadata import distributions
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import cache_dir, project_dir
+from holdfast.base.paths import cache_dir, examples_dir, is_checkout, is_own, package_dir, shipped_dir, workspace_dir
 from holdfast.clusters import toolchain
 from holdfast.clusters.commands import CommandFailed, run
 from holdfast.clusters.embedded.cache import build_once, digest, keep_newest
 
 PACKAGES = "packages"  # their folder in the archive
+SHIPPED = f"{PACKAGES}/holdfast/shipped"
+# What a pod gets of the workspace, beside the features that are named: a repository may be large, and hold secrets.
+_FOLDERS = ("features", "steps", "support")
+_SETTINGS = ("environment.py", "behave.ini", ".behaverc", "setup.cfg", "tox.ini", "pyproject.toml")
+
+
+def suite(project: str, named: Iterable[Path]) -> dict[str, Path | str]:
+    """For `packed`: holdfast as a wheel installs it, and below `project` the workspace with these feature files."""
+    home, own = workspace_dir(), list(filter(is_own, named))
+    if outside := [file for file in own if not file.is_relative_to(home)]:
+        raise Refusal(f"{outside[0]} is outside the workspace {home}.", "Move it there.", ExitCode.USAGE)
+    contents: dict[str, Path | str] = {f"{PACKAGES}/{one.name}": one for one in (package_dir(), examples_dir())}
+    if is_checkout():
+        contents |= {f"{SHIPPED}/{name}": shipped_dir() / name for name in ("features", "steps")}
+    names = [*_SETTINGS, *(["support/__init__.py"] if home == shipped_dir() else _FOLDERS)]
+    contents |= {f"{project}/{name}": home / name for name in (*names, *(file.relative_to(home) for file in own))}
+    return contents | {f"{project}/.keep": ""}  # the folder must exist
 
 
 def packed(contents: Mapping[str, Path | str]) -> bytes:
@@ -40,17 +58,25 @@ def _add(archive: tarfile.TarFile, name: str, path: Path) -> None:
 
 
 def packages(python: str, platform: str) -> bytes:
-    """The locked packages for a version of Python on a platform, as uv calls both. Raises Refusal BUILD_FAILED."""
+    """Our dependencies for a Python version and platform, as uv names both. Raises Refusal BUILD_FAILED.
+
+    Their versions are those of the checkout's lock file, or else those that are installed here.
+    """
+    uv, installed = toolchain.uv_command(), sorted({f"{one.name}=={one.version}" for one in distributions()})
 
     def fetch(unfinished: Path) -> None:
-        uv = toolchain.uv() or project_dir() / ".ci" / "uv"
-        locked = run([uv, "export", "--frozen", "--no-default-groups", "--no-emit-project"], cwd=project_dir()).stdout
         with tempfile.TemporaryDirectory() as folder:
             where = [f"--target={folder}", f"--python-version={python}", f"--python-platform={platform}"]
-            run([uv, "pip", "install", "--no-compile-bytecode", *where, "-r", "-"], stdin=locked.encode())
+            install = [*uv, "pip", "install", "--no-compile-bytecode", *where]
+            if is_checkout():
+                locked = run([*uv, "export", "--frozen", "--no-default-groups", "--no-emit-project"], cwd=shipped_dir())
+                run([*install, "-r", "-"], stdin=locked.stdout.encode())
+            else:
+                run([*install, "-c", "-", *toolchain.requirements()], stdin="\n".join(installed).encode())
             unfinished.write_bytes(packed({PACKAGES: Path(folder)}))
 
-    target = cache_dir() / PACKAGES / f"{digest([project_dir() / 'uv.lock', python, platform])}.tar.gz"
+    versions = shipped_dir() / "uv.lock" if is_checkout() else " ".join(installed)
+    target = cache_dir() / PACKAGES / f"{digest([versions, python, platform])}.tar.gz"
     try:
         build_once(target, fetch)
     except CommandFailed as failed:

@@ -12,14 +12,12 @@ from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 
-from behave.configuration import Configuration
 from hamcrest import equal_to
 
 from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import features_of
 from holdfast.base.limits import Limits
-from holdfast.base.paths import cache_dir, project_dir
+from holdfast.base.paths import cache_dir, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import new_run, settings_from
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
@@ -39,10 +37,9 @@ from holdfast.runner.in_cluster.agent import PROJECT, RUN
 from holdfast.runner.in_cluster.job import HOME, Job, refuse_without_rights
 from holdfast.runner.order import SEED_VARIABLE, chosen_tags, seed_from
 from holdfast.runner.rbac import uses_of
+from holdfast.runner.reading import selection
 from holdfast.runner.rerun import DONE, RED_STEP
-from holdfast.runner.tags import spelt_out
 
-_CHECKOUT = ("features", "steps", "support", "environment.py", "pyproject.toml")
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 _EVERY_S = 2.0  # seconds between two questions: each starts a Python in the pod
 _SILENT_S = 90.0  # seconds without an answer after which a pod is given up; it gives up itself after 120
@@ -60,8 +57,7 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
     job = Job(cluster, f"suite-{environment['HOLDFAST_RUN']}")
     variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP") if name in os.environ}
     variables |= {SEED_VARIABLE: str(seed_from()), IMAGE_VARIABLE: source.image, **environment}
-    words = [word.removeprefix(f"{project_dir()}/") for word in arguments] + [f"--junit-directory={HOME}"]
-    run = _Run(job, profiles, words, variables, Path(environment[RUN_DIR_VARIABLE]) / "results", steps)
+    run = _Run(job, profiles, arguments, variables, Path(environment[RUN_DIR_VARIABLE]) / "results", steps)
     try:
         with interrupts.handled_by(interrupts.raised), job.running(source):
             return run.to_its_end()
@@ -77,8 +73,16 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
 
 def _may_make_load(words: Sequence[str]) -> bool:
     """Load is a fault: a run that breaks nothing makes none, and needs no Go modules for its generator."""
-    config = spelt_out(Configuration([*words]))
-    return "faults" in uses_of(chosen_tags((feature for _, feature in features_of()), config))
+    features = (feature for _, feature in selection.named_features(words))
+    return "faults" in uses_of(chosen_tags(features, selection.settings_of(words)))
+
+
+def _in_pod(word: str) -> str:
+    """An argument of behave, with an absolute path as the pod has it."""
+    for here, there in ((shipped_dir(), archives.SHIPPED), (workspace_dir(), PROJECT)):
+        if Path(word).is_relative_to(here):
+            return str(HOME / Path(there) / Path(word).relative_to(here))
+    return word
 
 
 @dataclass(slots=True)
@@ -117,7 +121,8 @@ class _Run:
                 facts = self.job.ask(pod, "facts")
                 for archive in (archives.packages(facts["python"], facts["platform"]), self._own(facts["server"])):
                     self.job.ask(pod, "unpack", archive, size=len(archive))
-                words = ["-m", "behave", "-D", f"{DONE}={','.join(sorted(self.done))}", *self.words]
+                words = ["-m", "behave", "-D", f"{DONE}={','.join(sorted(self.done))}", *map(_in_pod, self.words)]
+                words.append(f"--junit-directory={HOME}")
                 self.job.ask(pod, "begin", words=words, variables=self.variables | self._places())
         except ApiError:
             if pod in self.job.living():
@@ -126,9 +131,9 @@ class _Run:
         return True
 
     def _own(self, server: str) -> bytes:
-        """The checkout, profiles, results so far and the load generator. No credentials: the pod has its own."""
+        """holdfast, the workspace, profiles, results and the load generator. The pod has its own credentials."""
         cluster = self.job.cluster
-        contents: dict[str, Path | str] = {f"{PROJECT}/{name}": project_dir() / name for name in _CHECKOUT}
+        contents = archives.suite(PROJECT, (file for file, _ in selection.named_features(self.words)))
         contents |= {
             f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()
         }

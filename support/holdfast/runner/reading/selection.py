@@ -17,20 +17,24 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import Unreadable, features_of, shared, text_of
 from holdfast.base.paths import workspace_dir
 from holdfast.report.labels import name_of
+from holdfast.runner import workspace
 from holdfast.runner.reading import mistakes
-from holdfast.runner.tags import refuse_unknown_tags, spelt_out
+from holdfast.runner.tags import refuse_unknown_tags, spelt_out, words_of_selection
 
 
 def checked(arguments: Sequence[str]) -> list[str]:
     """The arguments for behave, with names as patterns. Raises Refusal for a selection that behave cannot read."""
-    words = list(_names_as_patterns(arguments))
+    words = list(_names_as_patterns([*workspace.from_here(arguments)]))
     config = settings_of(words)
+    if workspace.FORMATTER not in (config.format or ()):  # the workspace lacks our settings
+        console = [] if config.format else ["--format=plain"]
+        words = [workspace.RUNNER, *workspace.SETTINGS, *console, *words]
     rows = _shown_as(config.name, (feature for _, feature in features_of())) if config.name else []
     return [*words, *(f"--name={pattern}" for pattern in rows if pattern not in config.name)]
 
 
 def settings_of(arguments: Sequence[str]) -> Any:
-    """behave's settings with these arguments, as it will have them in the project's folder. Raises Refusal."""
+    """behave's settings with these arguments, as it will have them in the workspace. Raises Refusal."""
     try:
         with contextlib.chdir(workspace_dir()):
             return spelt_out(Configuration([*arguments]))
@@ -48,8 +52,27 @@ def refuse_mistakes(arguments: Sequence[str]) -> None:
     """Raises Refusal for what behave would refuse first with these arguments, before a cluster is made for it."""
     config = settings_of(arguments)
     with contextlib.chdir(workspace_dir()):
-        refuse_unknown_tags(config.tags or [])
-        locations(config, lambda _: None)
+        config.paths = workspace.places(config.paths)
+        refuse_mistakes_of(config)
+
+
+def refuse_mistakes_of(config: Any) -> None:
+    """The same for settings whose paths are resolved."""
+    words_of_selection(config.tags or [])  # the old syntax, which would be misread below
+    refuse_unknown_tags(config.tags or [], named=_features_at(spelt_out(config)))
+
+
+def named_features(arguments: Sequence[str]) -> list[tuple[Path, Any]]:
+    """The `shared` features that the paths among these arguments stand for, with their files. Raises Refusal."""
+    config = settings_of(arguments)
+    with contextlib.chdir(workspace_dir()):
+        config.paths = workspace.places(config.paths)
+        return _features_at(config)
+
+
+def _features_at(config: Any) -> list[tuple[Path, Any]]:
+    files = dict.fromkeys(Path(one.filename).absolute() for one in locations(config, lambda _: None))
+    return [(file, feature) for file in files if (feature := shared(file, config.lang))]
 
 
 def choose_as_reported(config: Any, features: Iterable[Any]) -> None:

@@ -1,0 +1,53 @@
+"""`holdfast init`: makes the current folder a workspace from the files in `template/`, and overwrites nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from behave.configuration import config_filenames
+
+from holdfast.base.paths import PROFILE_FILE
+
+_TEMPLATE = Path(__file__).with_name("template")
+_IGNORED = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n"
+
+
+def init(discovered: Callable[[], str] | None) -> Iterator[str]:
+    """Writes what is missing, and yields a line for each file. `discovered` returns the text of the profile."""
+    names = [PROFILE_FILE, "environment.py", "behave.ini", "features/example.feature", "steps/example_steps.py"]
+    files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names} | {"reports/.gitignore": _IGNORED}
+    profile = Path(PROFILE_FILE)
+    if discovered and (not profile.exists() or profile.read_bytes() == files[PROFILE_FILE].encode()):
+        files[PROFILE_FILE] = discovered()  # first: if it fails, nothing is written
+        profile.unlink(missing_ok=True)  # our own template, unchanged
+    elif discovered:
+        yield f"{PROFILE_FILE} exists, so the namespace was not read: `holdfast discover` prints a profile of it."
+    if any(Path("features").rglob("*.feature")):
+        del files["features/example.feature"], files["steps/example_steps.py"]
+    if Path("features/environment.py").exists():
+        del files["environment.py"]
+        yield "kept    features/environment.py; its hooks run in addition to holdfast's"
+    if settings := _behave_settings():  # a behave.ini would silently override them
+        wanted = files.pop("behave.ini").partition("\n")[2].rstrip()
+        ours = any("holdfast.runner" in text for text in settings.values())
+        advice = (
+            "" if ours else f"; `holdfast test` works as it is, plain `behave` needs these settings there:\n{wanted}"
+        )
+        yield f"kept    {', '.join(settings)}{advice}"
+    for name, text in files.items():
+        Path(name).parent.mkdir(exist_ok=True)
+        try:
+            with open(name, "x", encoding="utf-8") as file:
+                file.write(text)
+            yield f"created {name}"
+        except FileExistsError:
+            yield f"kept    {name}"
+    yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
+
+
+def _behave_settings() -> dict[str, str]:
+    """Name and text of each file in this folder that configures behave."""
+    here = (file for file in map(Path, config_filenames()) if not file.is_absolute())
+    texts = {file.name: file.read_text(encoding="utf-8", errors="replace") for file in here}
+    return {name: text for name, text in texts.items() if "[behave" in text or "[tool.behave" in text}

@@ -1,0 +1,57 @@
+"""behave's hooks, which a workspace's environment.py imports. The work is done in `lifecycle`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from holdfast.base.errors import Refusal
+from holdfast.runner import lifecycle, needs, rerun
+from holdfast.runner.subjects import subject_of
+from holdfast.runner.workspace import refuse_foreign_start
+
+__all__ = ["after_all", "after_scenario", "after_step", "before_all", "before_features", "before_scenario"]
+
+
+def before_features(features: Any, config: Any) -> Any:
+    """Our runner's own hook: what is run, each feature once for every platform and entry that promises it."""
+    return lifecycle.for_whom(features, config)
+
+
+def before_all(context: Any) -> None:
+    """Makes the suite of each platform, or refuses the run with one sentence and its own exit code."""
+    try:
+        refuse_foreign_start(context._runner, Path(context.config.base_dir))
+        context.suites = lifecycle.start(context._runner.features, context.config)
+    except Refusal as refusal:
+        lifecycle.refuse(refusal)
+
+
+def after_all(context: Any) -> None:
+    """Releases the run's lease on the cluster."""
+    if "suites" in context:
+        lifecycle.stop(context.suites)
+
+
+def before_scenario(context: Any, scenario: Any) -> None:
+    """Skips with a reason what cannot run here; gives every other scenario a new world."""
+    tags, subject = {str(tag) for tag in scenario.effective_tags}, subject_of(scenario.feature)
+    context.suite = lifecycle.suite_of(context.suites, subject)
+    reason = subject.missing or lifecycle.reason_to_skip(context.suite, tags, subject.entry)
+    if reason:
+        scenario.skip(reason)
+    else:
+        context.world = lifecycle.begin(context.suite, tags, subject.entry)
+
+
+def after_step(context: Any, step: Any) -> None:
+    """A step's finding counts only while the run still holds its lease."""
+    needs.skip_if_told(context.scenario, step)
+    rerun.note_red_step(context.config, context.scenario, step)
+    lifecycle.judge(context.suite, step)
+
+
+def after_scenario(context: Any, scenario: Any) -> None:
+    """Evidence, clean-up, invariants; what is wrong there fails the scenario."""
+    if "world" in context:
+        lifecycle.finish(context.world, failed=scenario.status.has_failed(), abort=context.abort)
