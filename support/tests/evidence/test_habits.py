@@ -117,7 +117,7 @@ def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Pa
 
 
 def test_a_report_of_plain_behave_leaves_no_file_that_git_sees(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(folders, "project_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "workspace_dir", lambda: tmp_path)
     told = {"name": "a", "status": "passed", "labels": [{"name": "epic", "value": "postgres"}]}
     (tmp_path / "reports/results").mkdir(parents=True)
     (tmp_path / "reports/results/1-result.json").write_text(json.dumps(told))

@@ -105,7 +105,7 @@ def test_a_run_that_was_stopped_or_refused_says_nothing_of_the_next(home: Path, 
 
 
 def test_the_last_run_is_looked_up(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(folders, "project_dir", lambda: tmp_path)
+    monkeypatch.setattr(folders, "workspace_dir", lambda: tmp_path)
     results = tmp_path / "reports/runs/one/results"
     results.mkdir(parents=True)
     told = {"name": "a", "status": "passed", "historyId": "a", "labels": [{"name": "epic", "value": "postgres"}]}
@@ -132,7 +132,7 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
         monkeypatch.setenv("HOLDFAST_RUN", name)
         return command.test([], nodes=1, jobs=1, seed=None, notify="chat", failed=failed, in_cluster=False)
 
-    monkeypatch.setattr(folders, "project_dir", lambda: home)
+    monkeypatch.setattr(folders, "workspace_dir", lambda: home)
     monkeypatch.setattr(command, "choice", MagicMock(settle=lambda _: where, settle_profiles=lambda _: {}))
     monkeypatch.setattr(command, "bring_up", MagicMock())
     monkeypatch.setattr(command, "behave", at_home)

@@ -154,6 +154,6 @@ def test_every_key_of_a_profile_is_read_by_something() -> None:
 
 
 def test_what_one_system_needs_is_checked_by_its_own_model(tmp_path: Path) -> None:
-    shop = (Path(__file__).parents[2] / "profiles/jewelry-shop.yaml").read_text(encoding="utf-8")
+    shop = (Path(__file__).parents[2] / "holdfast_examples/jewelry_shop/profile.yaml").read_text(encoding="utf-8")
     with pytest.raises(Refusal, match="own has no key 'recipts'"):
         load_profile(written(tmp_path, shop.replace("  receipts: true", "  recipts: true")))

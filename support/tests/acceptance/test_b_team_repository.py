@@ -1,0 +1,27 @@
+"""A team's own repository, with holdfast installed from the wheel, against the embedded cluster."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.paths import default_example
+from holdfast.profiles.files import file_of
+from support.tests.acceptance.conftest import Run
+from support.tests.installed import install
+
+pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
+
+
+def test_a_team_runs_its_own_and_the_shipped_features_from_the_wheel(run: Run, tmp_path: Path) -> None:
+    holdfast, team = install(tmp_path) / "holdfast", tmp_path / "team"
+    (team / "support").mkdir(parents=True)
+    (team / "support" / "__init__.py").touch()
+    (team / "holdfast.yaml").write_bytes(file_of(default_example()).read_bytes())
+    way = f"cd {team} && {holdfast} init && {holdfast} test --tags @smoke"
+    ran = run("bash", "-c", way, env={"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"})
+    assert ran.code == 0, ran.trouble
+    assert re.search(r"\b([1-9]\d+) of \1 quick checks are green", ran.text), ran.trouble
+    assert "features/example.feature:7 is kept" in (team / "reports/latest/index.html").read_text(encoding="utf-8")

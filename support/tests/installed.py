@@ -1,0 +1,24 @@
+"""holdfast as a team gets it: the wheel, built from the sdist and installed with its dependencies in a new venv."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+from holdfast.base.paths import shipped_dir
+from holdfast.clusters.toolchain import uv_command
+
+
+def install(folder: Path) -> Path:
+    """The `bin` of a new venv in this folder. The wheel is left in `dist` beside it; versions are the locked ones."""
+
+    def uv(*words: str | Path) -> None:
+        subprocess.run([*uv_command(), "--quiet", *words], cwd=shipped_dir(), check=True)
+
+    uv("build", "--out-dir", folder / "dist")
+    uv("export", "--frozen", "--no-default-groups", "--no-emit-project", "--no-hashes", "-o", folder / "pins.txt")
+    uv("venv", "--python", sys.executable, folder / "venv")
+    (wheel,) = (folder / "dist").glob("*.whl")
+    uv("pip", "install", "--no-compile-bytecode", "--python", folder / "venv", "-c", folder / "pins.txt", wheel)
+    return folder / "venv" / "bin"

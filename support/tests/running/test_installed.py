@@ -1,0 +1,187 @@
+"""The wheel in a new venv, used from a team's repository and from an empty folder."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import zipfile
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.errors import ExitCode
+from holdfast.base.paths import examples_dir, shipped_dir
+from support.tests.fakes.small_api import small_api
+from support.tests.installed import install
+
+PROFILE = """
+promises: [web]
+cluster: {namespace: shop}
+workloads: {server: {deployment: site, replicas: 2, port: 8080}}
+web: {site: {url: "http://site", workloads: [server]}}
+"""
+FEATURE = """Feature: Prices
+  @pricing @AB-123
+  Scenario: A ring has its price
+    Then a ring costs 5
+  @sale
+  Scenario: A ring is on sale
+    Then a ring costs 4
+"""
+STEPS = """
+from hamcrest import equal_to
+from holdfast import *
+from support import PRICE
+
+@then("a ring costs {price:d}")
+def ring_costs(context, price):
+    assert isinstance(context.world, World) and context.hooked
+    expect(PRICE, equal_to(price), "A ring has another price")
+
+@when("we break it", disruptive=True)
+def we_break_it(context): ...
+"""
+HOOK = "\ndef before_scenario(context, scenario):\n    context.hooked = context.world.scenario\n"
+Command = Callable[..., tuple[int, str]]
+
+
+@pytest.fixture(scope="module")
+def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    def files() -> dict[Path, float]:
+        found = found_in.parent.glob("lib/*/site-packages/holdfast*/**/*")
+        return {one: one.stat().st_mtime for one in found if one.is_file() and one.suffix != ".pyc"}
+
+    found_in = install(tmp_path_factory.mktemp("installed"))
+    before = files()
+    yield found_in
+    assert files() == before, "something was written into the installed package"
+
+
+@pytest.fixture
+def run(programs: Path, tmp_path: Path) -> Iterator[Command]:
+    """Runs a command in `tmp_path`, or in `cwd` below it; the only cluster that it knows is a mock."""
+
+    def command(line: str, cwd: str = "", **variables: str) -> tuple[int, str]:
+        program, *words = line.split()
+        done = subprocess.run(
+            [programs / program, *words], cwd=tmp_path / cwd, env=known | variables, capture_output=True, text=True
+        )
+        assert "Traceback" not in done.stderr, done.stderr
+        return done.returncode, done.stdout + done.stderr
+
+    known = {name: value for name, value in os.environ.items() if not name.startswith(("PYTHON", "HOLDFAST"))}
+    with small_api() as api:
+        known["HOLDFAST_KUBECONFIG"] = str(api.write_kubeconfig(tmp_path, {"token": "good"}))
+        known["HOLDFAST_STATE"] = str(tmp_path / ".state")
+        yield command
+
+
+@pytest.fixture
+def team(run: Command, tmp_path: Path) -> Path:
+    assert run("holdfast init")[0] == ExitCode.OK
+    files = {
+        "holdfast.yaml": PROFILE,
+        "support/__init__.py": "PRICE = 5",
+        "steps/prices.py": STEPS,
+        "features/prices/prices.feature": FEATURE,
+        "environment.py": (tmp_path / "environment.py").read_text() + HOOK,
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    return tmp_path
+
+
+def test_the_wheel_has_all_that_is_shipped_and_no_tests(programs: Path) -> None:
+    names = set(zipfile.ZipFile(next(programs.parents[1].glob("dist/*.whl"))).namelist())
+    assert {name.split("/")[0] for name in names if "dist-info" not in name} == {"holdfast", "holdfast_examples"}
+    assert [name for name in names if "/tests/" in name] == []
+    homes = {f"holdfast/shipped/{name}": shipped_dir() / name for name in ("features", "steps")}
+    for prefix, home in (homes | {"holdfast_examples": examples_dir()}).items():
+        files = [one.relative_to(home) for one in home.rglob("*") if one.is_file()]
+        wanted = [one for one in files if not {"tests", "__pycache__", "ref_testing.py"} & set(one.parts)]
+        assert {f"{prefix}/{one}" for one in wanted} - names == set()
+    assert {"holdfast/py.typed", "holdfast/shipped/reports/allurerc.mjs", "holdfast/shipped/.ci/uv"} <= names
+
+
+@pytest.mark.parametrize(
+    ("line", "code", "told"),
+    [
+        ("--version", ExitCode.OK, "holdfast 0."),
+        ("test --dry-run", ExitCode.OK, "All sentences exist."),
+        ("test --dry-run features/redis", ExitCode.OK, "All sentences exist."),
+        ("catalogue", ExitCode.OK, "WB-101"),
+        ("steps database", ExitCode.OK, "e.g. "),
+        ("report", ExitCode.NOTHING_RUN, "There are no results"),
+        ("profile check notes --offline", ExitCode.OK, "no mistakes"),
+        ("prove JS-S-08", ExitCode.UNSAFE_TARGET, "Sabotages are for"),
+    ],
+)
+def test_commands_work_in_an_empty_folder(run: Command, line: str, code: int, told: str) -> None:
+    ended, text = run(f"holdfast {line}")
+    assert (ended, told in text) == (code, True), text[-2000:]
+
+
+def test_rights_include_those_for_faults(run: Command) -> None:
+    assert "pods/eviction" in run("holdfast rights --profile notes")[1]
+
+
+def test_plain_behave_takes_the_promised_features_beside_the_teams(run: Command, team: Path) -> None:
+    code, text = run("behave --dry-run --tags @smoke")
+    features = [line for line in text.splitlines() if line.startswith("Feature:")]
+    assert code == ExitCode.OK, text
+    assert {"Feature: Our own promises", "Feature: A website under its public address"} <= set(features)
+    assert not [one for one in features if "database" in one or "shop" in one]
+
+
+def test_a_path_means_the_teams_folder_if_it_has_one(run: Command, team: Path) -> None:
+    assert "A website under its public address" in run("holdfast test --dry-run features/web")[1]
+    (team / "features/prices").rename(team / "features/web")
+    text = run("holdfast test --dry-run features/web")[1]
+    assert ("Feature: Prices" in text, "A website under" in text, "is left out" in text) == (True, False, True), text
+
+
+@pytest.mark.parametrize(
+    ("tag", "told"),
+    [("@disruptiv", "Did you mean @disruptive?"), ("@needs.node.2", "@needs.nodes.2?"), ("@mine", "Write @disruptive")],
+)
+def test_own_tags_are_free_but_guards_are_checked(run: Command, team: Path, tag: str, told: str) -> None:
+    (team / "my.feature").write_text(f"Feature: Mine\n  {tag}\n  Scenario: Harm\n    When we break it\n")
+    code, text = run("holdfast test --dry-run my.feature")
+    assert (code != ExitCode.OK, told in text) == (True, True), text
+
+
+def test_the_teams_features_alone_decide_a_run(run: Command, team: Path) -> None:
+    code, text = run("holdfast test --tags @pricing --junit --junit-directory out prices", cwd="features")
+    assert (code, "1 of 1 check is green; 1 promise is kept" in text) == (ExitCode.OK, True), text
+    assert "A ring has its price" in (team / "reports/latest/index.html").read_text()
+    assert list((team / "features/out").glob("*.xml"))
+    code, text = run("holdfast test features/prices", HOLDFAST_RUN_DIR="mine")
+    assert (code, "1 promise is kept, 1 is broken" in text) == (ExitCode.PROMISE_BROKEN, True), text
+    assert "A ring has another price" in (team / "mine/summary.md").read_text()
+    code, text = run("holdfast test features/prices", HOLDFAST_RUN_DIR="mine")
+    assert (code, "results of another run" in text) == (ExitCode.USAGE, True), text
+
+
+def test_results_that_cannot_be_saved_refuse_the_run(run: Command, team: Path) -> None:
+    code, text = run("holdfast test", HOLDFAST_RUN_DIR="holdfast.yaml/below")  # root may write any folder
+    assert (code, "Results cannot be written" in text) == (ExitCode.USAGE, True), text
+
+
+def test_init_keeps_a_behave_project_as_it_is(run: Command, tmp_path: Path) -> None:
+    files = {
+        "pyproject.toml": '[tool.behave]\ncolor = "off"\n',
+        "features/environment.py": HOOK,
+        "features/steps/prices.py": STEPS.replace("from support import PRICE", "PRICE = 5"),
+        "features/prices.feature": FEATURE,
+        "holdfast.yaml": PROFILE,
+    }
+    (tmp_path / "features/steps").mkdir(parents=True)
+    for name, text in files.items():
+        (tmp_path / name).write_text(text)
+    assert "plain `behave` needs these settings" in run("holdfast init --namespace shop")[1]
+    assert {name: (tmp_path / name).read_text() for name in files} == files
+    assert not [name for name in ("behave.ini", "environment.py", "steps") if (tmp_path / name).exists()]
+    code, text = run("holdfast test --tags @pricing")
+    assert (code, "1 of 1 check is green" in text) == (ExitCode.OK, True), text
