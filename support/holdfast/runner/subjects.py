@@ -1,7 +1,7 @@
 """Of whom a scenario speaks: a feature runs for every platform that promises its folder.
 
 Where the folder is named like a section of the profile, it runs for every entry of that section. A user's own feature
-needs no promise: it runs for every profile, unless it lies in the folder of a shipped system.
+needs no promise: it runs for every profile, unless its folder is a shipped system's, or some profile names it.
 """
 
 from __future__ import annotations
@@ -71,6 +71,7 @@ def _subjects(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
     titles = _titles(profiles)
     promising = {name: profile for name, profile in profiles.items() if runs_for(file, profile)}
     if folder not in GENERAL:
+        promising = {name: one for name, one in promising.items() if folder in one.promises} or promising
         found = [Subject(name, title=titles[name], named=len(promising) > 1) for name in promising]
     else:
         found = [

@@ -34,6 +34,7 @@ class SmallApi:
         self.accepts = {"Bearer good"}
         self.seen: list[str] = []  # one header for every request
         self.called: list[str | None] = []  # the name in each handshake
+        self.body: Json = {}  # the answer to every other GET
         self.ahead = 0.0  # seconds by which its clock differs from this machine's
         self.command: Iterable[Frame] = [SUCCESS]  # what a command in a container answers
 
@@ -97,7 +98,7 @@ class _Handler(BaseHTTPRequestHandler):
             elif self.path.endswith("/drip"):
                 self._drip()
             else:
-                self._answer(200, {})
+                self._answer(200, self.server.api.body)  # type: ignore[attr-defined]
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", 0)))

@@ -43,6 +43,14 @@ def ring_costs(context, price):
 def we_break_it(context): ...
 """
 HOOK = "\ndef before_scenario(context, scenario):\n    context.hooked = context.world.scenario\n"
+_POD = {"metadata": {"labels": {"app": "site"}}, "spec": {"containers": [{"name": "site", "image": "site"}]}}
+ANY_OBJECT = {
+    "metadata": {"name": "site"},
+    "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "site"}}, "template": _POD},
+    "status": {},
+    "items": [],
+    "gitVersion": "v1.34.0",
+}
 Command = Callable[..., tuple[int, str]]
 
 
@@ -72,6 +80,7 @@ def run(programs: Path, tmp_path: Path) -> Iterator[Command]:
 
     known = {name: value for name, value in os.environ.items() if not name.startswith(("PYTHON", "HOLDFAST"))}
     with small_api() as api:
+        api.body = ANY_OBJECT
         known["HOLDFAST_KUBECONFIG"] = str(api.write_kubeconfig(tmp_path, {"token": "good"}))
         known["HOLDFAST_STATE"] = str(tmp_path / ".state")
         yield command
