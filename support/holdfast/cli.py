@@ -242,6 +242,12 @@ def _steps(options: argparse.Namespace) -> int:
     return told.returncode
 
 
+def _upgrade(options: argparse.Namespace) -> int:
+    from holdfast.upgrade import upgrade
+
+    return upgrade(options.paths, print, dry_run=options.dry_run)
+
+
 def _positive(text: str) -> int:
     number = int(text)
     if number < 1:
@@ -368,6 +374,9 @@ def _parser() -> argparse.ArgumentParser:
     profile.add_argument("--offline", action="store_true", help="check only the file, and ask no cluster")
     steps = command("steps", "list the steps, each with an example and the values of its parameters", _steps)
     steps.add_argument("about", nargs="*", help="filter by these words, such as `database` or the name of a system")
+    upgrade = command("upgrade", "rewrite profiles, features and imports of an earlier release", _upgrade)
+    upgrade.add_argument("paths", nargs="*", type=Path, metavar="PATH", help="files or folders (default: workspace)")
+    upgrade.add_argument("--dry-run", action="store_true", help="only say what would change")
     return parser
 
 

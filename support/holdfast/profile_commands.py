@@ -61,11 +61,12 @@ def check(say: Say, *, offline: bool) -> int:
 
 def halt(say: Say, remark: Say) -> int:
     """Ends all faults in the cluster of each chosen profile; a profile or a catalogue may have any mistake."""
+    from holdfast.clusters.choice import wanted_platform
     from holdfast.clusters.existing import EXISTING
 
     contexts = [context for name in profile_names() for context in _contexts_of(name, remark)]
     os.environ[_PROFILE] = NO_PROFILE
-    if os.environ.get(_CONTEXT) or os.environ.get("HOLDFAST_PLATFORM", "") not in ("", EXISTING):
+    if os.environ.get(_CONTEXT) or wanted_platform() not in ("", EXISTING):
         contexts = []  # these count before a profile, as for every command
     code = int(ExitCode.OK)
     *others, last = dict.fromkeys(filter(None, contexts)) or [""]

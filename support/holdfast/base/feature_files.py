@@ -14,6 +14,7 @@ from typing import Any
 from behave.parser import Parser, ParserError, State
 
 from holdfast.base.paths import feature_dirs, workspace_dir
+from holdfast.base.releases import table
 
 _MARKS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
@@ -54,6 +55,10 @@ class _Parser(Parser):  # type: ignore[misc]
         if holder and len(holder.description) > before:
             holder.description[-1] = described = Described(holder.description[-1])
             described.line = self.line
+
+    def parse_tags(self, line: str) -> list[Any]:
+        """The tags of a line; those of an earlier release get today's names."""
+        return [type(tag)(table("tags").get(tag, tag), tag.line) for tag in super().parse_tags(line)]
 
     def parse(self, text: str, filename: str) -> Any:
         """The feature, if there is one."""

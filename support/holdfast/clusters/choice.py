@@ -95,7 +95,7 @@ def chosen(*, made: bool = False) -> Choice:
     The last may still have to be made; `made`: as if it were there already. Raises Refusal when what is named does not
     exist, or when it is unclear which of several contexts is meant.
     """
-    profiles, wanted = {name: load_profile(name) for name in profile_names()}, os.environ.get("HOLDFAST_PLATFORM", "")
+    profiles, wanted = {name: load_profile(name) for name in profile_names()}, wanted_platform()
     contexts = sorted({one.cluster.context for one in profiles.values() if one.cluster.context})
     if len(contexts) > 1 and not os.environ.get("HOLDFAST_CONTEXT"):
         sentence = f"The profiles are about several clusters (contexts {', '.join(contexts)})."
@@ -117,9 +117,15 @@ def chosen(*, made: bool = False) -> Choice:
     return Choice(profiles, files, context, server, platform, os.environ.get(WHY) or why)
 
 
+def wanted_platform() -> str:
+    """HOLDFAST_PLATFORM. `auto` means what it did in c1a437c, so it never leads to the user's current context."""
+    name = os.environ.get("HOLDFAST_PLATFORM", "")
+    return name if name != "auto" else EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else clusters.EMBEDDED
+
+
 def own_platform() -> ClusterProvider:
     """The platform that `up` and `down` work on, whatever the other commands are pointed at."""
-    wanted = os.environ.get("HOLDFAST_PLATFORM", "")
+    wanted = wanted_platform()
     if wanted == EXISTING:
         raise Refusal(
             "holdfast neither makes nor removes a cluster of somebody else's (HOLDFAST_PLATFORM=existing).",

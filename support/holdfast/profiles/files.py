@@ -12,6 +12,7 @@ from typing import Any
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import PROFILE_FILE, examples_dir, workspace_dir
+from holdfast.base.releases import moved_profile
 
 NO_PROFILE = ","  # as HOLDFAST_PROFILE: an empty list, so that the workspace's is not read either
 
@@ -36,7 +37,7 @@ def profile_names() -> list[str]:
 def file_of(name: str) -> Path:
     """The file of a shipped profile, or that of this path. Raises Refusal UNKNOWN_SYSTEM when there is none."""
     named = _named()
-    file = Path(name) if _is_path(name) else named.get(name)
+    file = (moved_profile(name) or Path(name)) if _is_path(name) else named.get(name)
     if file is None or not os.path.exists(file):
         close = difflib.get_close_matches(name, named, n=1)
         hint = f'Did you mean "{close[0]}"? ' if close else ""

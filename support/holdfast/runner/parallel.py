@@ -36,7 +36,7 @@ _FORK = multiprocessing.get_context("fork")
 _LAST_S = (
     60.0  # seconds for a worker to end after its last word: calls under way in its threads have limits of their own
 )
-_OWN_FORMATTER = "holdfast.report.formatter:"
+_OWN_FORMATTER = ("holdfast.report.formatter:", "support.evidence.formatter:")  # the second: as in 15a9604
 
 
 @dataclass(slots=True)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import sys
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -45,7 +46,9 @@ def leave_out(features: Iterable[Any], config: Any) -> None:
     red = red_results(results_dir()) if config.userdata.getbool("only_failed") else None
     if red is None and DONE not in config.userdata:
         return
-    for scenario in (one for feature in features for one in feature.walk_scenarios()):
+    scenarios = [one for feature in features for one in feature.walk_scenarios()]
+    _tell_renamed(red or {}, set(map(history_id_of, scenarios)))
+    for scenario in scenarios:
         name = history_id_of(scenario)
         if name in config.userdata.get(DONE, "") or (red is not None and name not in red):
             scenario.mark_skipped()
@@ -53,3 +56,13 @@ def leave_out(features: Iterable[Any], config: Any) -> None:
             step = note.read_text(encoding="utf-8")
             report_lost(config, scenario, f'The step "{step}" was red; then the pod was lost that knew why.')
             scenario.mark_skipped()
+
+
+def _tell_renamed(red: Mapping[str, Any], existing: set[str]) -> None:
+    """A result is found again by the titles of its feature and scenario. Raises Refusal when none is."""
+    if ids := sorted({one for name in red.keys() - existing for one in result_of(red[name]).promises}):
+        sentence = "Red results match no scenario of these features: they were renamed since, as by an upgrade."
+        remedy = f"Run their promises: holdfast test --tags '@{' or @'.join(ids)}'."
+        if existing.isdisjoint(red):
+            raise Refusal(sentence, remedy, ExitCode.NOTHING_RUN)
+        sys.stdout.write(f"{sentence} {remedy}\n")

@@ -191,6 +191,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             told = "\n".join(unknown_sentences(self.undefined_steps, the_step_registry))
             sys.stdout.write(
                 f"\n{told}\n`holdfast steps` lists all sentences, `holdfast steps WORD` those about a word.\n"
+                "`holdfast upgrade` rewrites the sentences of an earlier release.\n"
             )
         self.config.show_snippets = False
 

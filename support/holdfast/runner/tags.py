@@ -25,6 +25,7 @@ from holdfast.base.catalogue import promises, selections
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_own, workspace_dir
+from holdfast.base.releases import table
 from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import Postgres, Profile, Redis, Section
 from holdfast.profiles.own import own_sections
@@ -125,12 +126,14 @@ REGISTRY: tuple[Tag, ...] = (
         r"quarantine\.until\.\d{4}-\d{2}-\d{2}",
     ),
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
+    *(Tag(name, "report", f"no effect any more: {why}") for name, why in table("retired_tags").items()),
     *own_tags(workspace_dir()),
 )
 
 
 def find(word: str) -> Tag | None:
     """The registry's entry for a tag without @, or for the id of a promise; None when there is none."""
+    word = table("tags").get(word, word)
     if word in promises():
         return Tag(word, "trace", promises()[word].title)
     known = needs_of_systems() if word.startswith("needs.own.") else REGISTRY
@@ -209,6 +212,8 @@ def refuse_unknown_tags(
     free = set() if features else {tag for file, feature in found if is_own(file) for tag in tags_in(feature)}
     for expression in selection:
         refuse_unknown(words_of_selection([expression]), origin_of(expression), {*selections(), *free})
+        if (word := expression.strip().removeprefix("@")) not in free and (why := table("retired_tags").get(word)):
+            raise Refusal(f"@{word} selects nothing any more: {why}.", "", ExitCode.NOTHING_RUN)
     for file, feature in found:
         refuse_unknown(filter(_looks_like_ours if is_own(file) and not features else None, tags_in(feature)), file.name)
 
@@ -222,7 +227,8 @@ def _looks_like_ours(tag: str) -> bool:
 
 def spelt_out(config: Any) -> Any:
     """behave's settings, changed: a selection is the promises that it stands for, and @nightly has to be asked for."""
-    chosen, meant = [config.tags] if isinstance(config.tags, str) else config.tags, selections()
+    chosen, meant = [config.tags] if isinstance(config.tags, str) else config.tags, dict(selections())
+    meant |= {old: (old, new) for old, new in table("tags").items()}
 
     def promised(word: re.Match[str]) -> str:
         ids = meant.get(word[0].removeprefix("@"))

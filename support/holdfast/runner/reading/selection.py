@@ -16,6 +16,7 @@ from behave.tag_expression.parser import TagExpressionError
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import Unreadable, features_of, shared, text_of
 from holdfast.base.paths import workspace_dir
+from holdfast.base.releases import moved_feature
 from holdfast.report.labels import name_of
 from holdfast.runner import workspace
 from holdfast.runner.reading import mistakes
@@ -126,7 +127,7 @@ def _named(paths: Sequence[str]) -> list[Any]:
     try:
         return list(collect_feature_locations(paths))
     except (FileNotFoundError, InvalidFilenameError, InvalidFileLocationError) as error:
-        remedy = f"Name a .feature file or a folder, as seen from {Path.cwd()}."
+        remedy = f"{moved_feature(str(error))}Name a .feature file or a folder, as seen from {Path.cwd()}."
         raise Refusal(f"There is no feature at {error}.", remedy, ExitCode.USAGE) from error
 
 
