@@ -15,7 +15,7 @@ Keep = Literal["none", "failed", "all"]
 
 WORKER_VARIABLE = "HOLDFAST_WORKER"
 
-_RUN_LETTERS = 6  # 36^6 names: two runs of a year never share one, and the short names of shops stay short
+_RUN_LETTERS = 6  # 36^6 names: two runs of a year never share one, and the names of what a run creates stay short
 _RUN_NAME = set(string.ascii_lowercase + string.digits)
 _PATIENCE_FROM, _PATIENCE_TO = 0.1, 20.0  # below, nothing is ever ready; above, a hung run blocks a whole night
 _SLOWEST_PACE = 10.0  # customers a second: fewer would be too few for a verdict while a fault lasts
@@ -26,7 +26,7 @@ class Settings:
     """How this run was asked to behave."""
 
     patience: float  # multiplies every technical limit
-    keep: Keep  # which scenarios leave their shops and objects behind
+    keep: Keep  # which scenarios leave their data and objects behind
     run: str  # name of this run, in everything that it creates
     worker: str = ""  # number of this process among the workers of a parallel run; empty: the only one
 
@@ -68,7 +68,7 @@ def _keep(text: str) -> Keep:
 
 
 def _run(text: str) -> str:
-    if not set(text) <= _RUN_NAME or len(text) > 12:  # 12 characters leave room in the shops' names of at most 60
+    if not set(text) <= _RUN_NAME or len(text) > 12:  # 12 characters leave room in generated names of at most 60
         raise Refusal(f'HOLDFAST_RUN is "{text}".', "Use at most 12 small letters and digits.", ExitCode.USAGE)
     return text
 

@@ -14,11 +14,10 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs, is_own, shipped_dir, shipped_features, workspace_dir
 from holdfast.profiles import load_profile, profile_names
 
-FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
 RUNNER = "--runner=holdfast.runner.runner:HoldfastRunner"
 # The essentials of the behave.ini that `holdfast init` writes, for a workspace without it.
 SETTINGS = (
-    f"--format={FORMATTER}",
+    "--format=holdfast.report.formatter:HoldfastFormatter",
     "--outfile=reports/results",
     "--no-skipped",
     "--junit-directory=reports/latest",

@@ -220,7 +220,7 @@ def test_a_name_chooses_as_the_results_write_it_or_as_a_pattern(
 ) -> None:
     (tmp_path / "features").mkdir()
     feature = parsed(tmp_path / "features", HEAD + ROWS + ONE.replace("It sells", "It is whole (EU)"))
-    monkeypatch.setattr(feature_files, "project_dir", lambda: tmp_path)
+    monkeypatch.setattr(feature_files, "feature_dirs", lambda: [tmp_path / "features"])
     config = selection.settings_of(selection.checked(words))
     assert [one.name for one in feature.walk_scenarios() if one.should_run_with_name_select(config)] == chosen
 

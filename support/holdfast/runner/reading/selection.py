@@ -27,7 +27,7 @@ def checked(arguments: Sequence[str]) -> list[str]:
     """The arguments for behave, with names as patterns. Raises Refusal for a selection that behave cannot read."""
     words = list(_names_as_patterns([*workspace.from_here(arguments)]))
     config = settings_of(words)
-    if workspace.FORMATTER not in (config.format or ()):  # the workspace lacks our settings
+    if not any(name.endswith(":HoldfastFormatter") for name in config.format or ()):  # it lacks our settings
         console = [] if config.format else ["--format=plain"]
         words = [workspace.RUNNER, *workspace.SETTINGS, *console, *words]
     rows = _shown_as(config.name, (feature for _, feature in features_of())) if config.name else []
