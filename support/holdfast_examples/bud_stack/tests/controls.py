@@ -145,9 +145,7 @@ _OF_PEOPLE = {
         [Capacity(10, {"a": 9}), Capacity(12, {"b": 5, "c": 4})],
         _ANY,
     ),
-    "ended session in an outage": looked_at(
-        "bud_stack/customers.tried_in_vain", _tries("ok", 401), _tries("fail", 200)
-    ),
+    "ended session in an outage": looked_at("customers.tried_in_vain", _tries("ok", 401), _tries("fail", 200)),
     "refusal without the database": looked_at(
         "served.refusals",
         Refusals(_tries("fail", 503, "database_unavailable")),
