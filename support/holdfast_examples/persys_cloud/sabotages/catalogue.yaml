@@ -108,7 +108,7 @@
   kind: switch
   change: "sign-body-only: neither method nor page counts when an agent checks a signature"
   must_fail: [PC-205]
-  named_cause: "A command with the signature of another page was accepted"
+  named_cause: "A command with a signature made for another address was accepted"
   origin: defect known in the real system
   steps: [{switch: sign-body-only}]
   restart: [StatefulSet/persys-agent]
@@ -140,7 +140,7 @@
   kind: switch
   change: "trust-anyone: neither the state of a sign-in nor the signature of a token is checked"
   must_fail: [PC-222]
-  named_cause: "A forged sign-in with an unknown state was accepted"
+  named_cause: "A forged sign-in with an unknown ticket was accepted"
   origin: defect known in the real system
   steps: [{switch: trust-anyone}]
   restart: [Deployment/api-gateway]
