@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from contextlib import suppress
+from collections.abc import Iterable
 from itertools import chain, islice
 from pathlib import Path
 from typing import Any
@@ -23,7 +22,7 @@ from holdfast.profiles.own import own_sections
 from holdfast.profiles.promised import idle_limits, misfitting_limits
 from holdfast.profiles.variables import substituted
 
-__all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names", "shipped_and_chosen"]
+__all__ = ["GENERAL", "USUAL", "Profile", "known_profiles", "load_profile", "profile_names"]
 
 USUAL = default_example()
 
@@ -60,13 +59,6 @@ def load_profile(name: str) -> Profile:
     if found := list(islice(chain(others, misfitting_limits(profile.limits)), MOST_TOLD + 1)):
         raise _refusal(file, found)
     return profile.model_copy(update={"own": profile.own | own})
-
-
-def shipped_and_chosen(system: str = "") -> Iterator[Profile]:
-    """The profiles that are shipped, and those of this run; for the name of a shipped system only its own."""
-    for name in [system] if system in known_profiles() else {*known_profiles(), *profile_names()}:
-        with suppress(Refusal):  # the run is refused with it in a moment, by whoever needs the profile
-            yield load_profile(name)
 
 
 def _mistakes_in_promises(body: Any) -> Iterable[str]:

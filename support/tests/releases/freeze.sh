@@ -1,9 +1,18 @@
 #!/bin/sh
-# Makes the archives of this folder from the git history. Needed only when a release is added.
+# Makes the archives of this folder from the git history: a release's own files, and what record.py has it write.
+# Needed only when a release is added. Run it with the project's environment active.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
-cd "$here/../../.."
 
-git archive 15a9604 features steps environment.py pyproject.toml README.md support/README.md \
-    support/profiles/README.md 'support/profiles/*.yaml' support/tests/profiles 'support/reference/*/profile.yaml' \
-    support/tests/controls/features | xz -9 >"$here/15a9604.tar.xz"
+freeze() {
+    release=$1 && shift
+    cd "$(mktemp -d)"
+    git -C "$here/../../.." archive "$release" | tar -x
+    PYTHONPATH=$PWD PYTHONDONTWRITEBYTECODE=1 python "$here/record.py" >/dev/null
+    # shellcheck disable=SC2068 # the patterns are expanded here
+    tar -c --sort=name --owner=0 --group=0 known.json reports/runs reports/history.jsonl $@ | xz -9 >"$here/$release.tar.xz"
+}
+
+freeze c1a437c features/jewelry-shop 'support/profiles/*.yaml'
+freeze 15a9604 features steps environment.py pyproject.toml support/tests/controls/features \
+    'support/profiles/*.yaml' support/tests/profiles 'support/reference/setups/*/profile.yaml'

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
 import sys
 import tarfile
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).parent
 CHECKOUT = HERE.parents[2]
@@ -36,3 +38,8 @@ def python(home: Path, *words: str, **variables: str) -> subprocess.CompletedPro
     return subprocess.run(
         [sys.executable, *words], cwd=home, env=environment, capture_output=True, text=True, timeout=300, check=False
     )
+
+
+def known(release: Path) -> Any:
+    """What record.py has noted of an unpacked release."""
+    return json.loads((release / "known.json").read_text())

@@ -1,0 +1,52 @@
+"""Run by freeze.sh with the code of an earlier release, in its checkout: stores what that release wrote and knew."""
+
+import argparse
+import dataclasses
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from support import cli, profiles
+from support.evidence import report
+from support.faults import intents
+from support.running import tags
+
+run = Path("reports/runs/20260101T000000Z-old").absolute()
+formatter = ["-f", "support.evidence.formatter:HoldfastFormatter", "-o", "unused"]
+variables = os.environ | {"HOLDFAST_RUN_DIR": str(run)}
+subprocess.run([sys.executable, "-m", "behave", *formatter], cwd="support/tests/mixture", env=variables, check=False)
+for file in run.glob("results/*-result.json"):  # tracebacks name where the packages are installed
+    file.write_text(file.read_text().replace(sys.prefix, ".venv"))
+report.build(run / "results", Path("unused.html"), run_name="old")  # which writes the history
+
+remedies = [
+    intents.InContainer("shop", "db-0", "uid-1", "postgres", ["kill", "-CONT", "1"]),
+    intents.ByPlatform("power_on", "node-2"),
+    intents.ByPatch("shop", "deployments", "web", "uid-2", [{"op": "replace", "path": "/spec/replicas", "value": 3}]),
+    intents.ByItself("it is replaced"),
+]
+fault = intents.Intent("fault-1", "old", "freeze", "pod db-0", "running", 45, remedies)
+
+commands = next(one for one in cli._parser()._actions if isinstance(one, argparse._SubParsersAction)).choices
+lines = []
+for command, parser in commands.items():
+    words = {
+        one: [str(next(iter(one.choices or ["https://x" if one.dest == "notify" else 1])))] * (one.nargs != 0)
+        for one in parser._actions
+        if one.dest != "help"
+    }
+    needed = [word for one, value in words.items() if one.required for word in (*one.option_strings[:1], *value)]
+    options = [[name, *value] for one, value in words.items() for name in one.option_strings]
+    lines += [[command, *needed, *option] for option in ([], *options)]
+
+files = [*Path("support").glob("**/profiles/*.yaml"), *Path("support/reference/setups").glob("*/profile.yaml")]
+known = {
+    "fault": {"record": fault.body(), "meaning": dataclasses.asdict(fault)},
+    "commands": lines,
+    "tags": [tag.name.replace("NNN", "1") for tag in tags.REGISTRY] + list(tags.promises()),
+    "selections": list(getattr(tags, "selections", dict)()),
+    "profiles": {str(file): profiles.load_profile(str(file)).model_dump(mode="json") for file in files},
+}
+Path("known.json").write_text(json.dumps(known, indent=1))

@@ -1,0 +1,155 @@
+"""Profiles, results, history and fault records of earlier releases open whole."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+import yaml
+
+from holdfast import cli
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import read
+from holdfast.faults import intents
+from holdfast.profiles import load_profile
+from holdfast.report.verdict import read_results
+from holdfast.runner import rerun
+from holdfast.runner.reading import selection
+from support.tests.fakes.small_api import small_api
+from support.tests.releases.frozen import CHECKOUT, known, python, unpack
+
+FORMAT_1 = "support/profiles/jewelry-shop.yaml"
+RUN = "reports/runs/20260101T000000Z-old"
+
+
+def differences(old: Any, new: Any, place: str = "") -> Iterator[str]:
+    """Where `new` says something else than `old`; it may say more."""
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key in old:
+            yield from differences(old[key], new.get(key), f"{place}.{key}")
+    elif old != new:
+        yield f"{place}: {old} -> {new}"
+
+
+def edited(first: Path, **sections: Any) -> str:
+    body = yaml.safe_load((first / FORMAT_1).read_text())
+    body |= {key: body[key] | value if isinstance(value, dict) else value for key, value in sections.items()}
+    (first / "own.yaml").write_text(yaml.safe_dump(body))
+    return "own.yaml"
+
+
+def test_profiles_of_15a9604_mean_the_same_and_are_found_by_their_old_paths(old: Path) -> None:
+    for path, meaning in known(old)["profiles"].items():
+        assert list(differences(meaning, load_profile(str(old / path)).model_dump(mode="json"))) == [], path
+        assert load_profile(path).cluster.namespace == meaning["cluster"]["namespace"]
+
+
+def test_the_profile_of_format_1_means_what_its_successor_did(
+    first: Path, old: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """But for selectors and containers, which it had to spell out, and a consent that it never gave."""
+    converted = load_profile(FORMAT_1).model_dump(mode="json")
+    changed = {one.partition(":")[0] for one in differences(known(old)["profiles"][FORMAT_1], converted)}
+    assert {one for one in changed if not one.endswith((".selector", ".container"))} == {".allow.data_loss"}
+    load_profile(FORMAT_1)
+    told = capsys.readouterr().err
+    assert told.count("`holdfast upgrade ") == 1
+    assert "leader_record.name" in told
+    assert "allow: {data_loss" in told
+
+
+def test_what_format_1_forbade_stays_forbidden_and_nothing_is_dropped_silently(
+    first: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    name = edited(
+        first,
+        system="our-shop",
+        capabilities={"destructive": False, "fences": "no", "jobs": False},
+        kube={"fingerprint": "abc"},
+        entrance={"scheme": "https", "ingress_namespace": "edge"},
+        limits={"outage": {"value": 60, "reason": "slow disks"}},
+        expected={"JS-503": {"verdict": "fails", "reason": "known", "until": "2030-01-31"}},
+    )
+    profile = load_profile(name)
+    lacking = [bool(profile.lacking(one)) for one in ("destructive", "network_policies", "own.jobs", "exec")]
+    assert lacking == [True, True, True, False]
+    assert (profile.cluster.fingerprint, profile.site.scheme, profile.site.entrance) == ("abc", "https", "edge")
+    assert profile.expected["JS-503"].reason == "known"
+    told = capsys.readouterr().err
+    assert all(key in told for key in ("system,", "limits.outage.value", "expected.JS-503.verdict"))
+
+
+@pytest.mark.parametrize("section", ["kube", "parts", "entrance", "services", "credentials", "autoscaler"])
+@pytest.mark.parametrize("value", ["text", [1], None])
+def test_a_damaged_profile_of_format_1_is_refused_or_its_section_named(
+    first: Path, section: str, value: Any, capsys: pytest.CaptureFixture[str]
+) -> None:
+    try:
+        load_profile(edited(first, **{section: value}))
+    except Refusal:
+        return
+    assert value is None or section in capsys.readouterr().err.partition("no effect")[2]
+
+
+def test_halt_goes_to_the_cluster_of_a_profile_of_format_1(first: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    with small_api() as production, small_api() as staging:
+        apis = {"production": production, "staging": staging}
+        kubeconfig = {
+            "current-context": "production",
+            "contexts": [{"name": name, "context": {"cluster": name, "user": "u"}} for name in apis],
+            "clusters": [{"name": name, "cluster": {"server": api.url}} for name, api in apis.items()],
+            "users": [{"name": "u", "user": {"token": "good"}}],
+        }
+        Path(os.environ["KUBECONFIG"]).write_text(json.dumps(kubeconfig))
+        assert cli.main(["--profile", edited(first, kube={"context": "staging"}), "halt"]) == ExitCode.OK
+    assert (bool(staging.seen), bool(production.seen)) == (True, False)
+    assert "mistake" not in capsys.readouterr().err
+
+
+def test_a_fault_record_is_read_whole(release: Path) -> None:
+    fault = known(release)["fault"]
+    [found] = intents.read_all(MagicMock(list=lambda *_, **__: [fault["record"]]))
+    assert list(differences(fault["meaning"], dataclasses.asdict(found))) == []
+
+
+def test_results_and_history_make_a_report_and_a_catalogue(release: Path) -> None:
+    (release / "holdfast.yaml").touch()
+    stored = [json.loads(file.read_text()) for file in release.glob(f"{RUN}/results/*-result.json")]
+    history = (release / "reports/history.jsonl").read_text()
+    assert {one.uuid for one in read_results(release / RUN / "results")} == {one["uuid"] for one in stored}
+    ran = python(release, "-m", "holdfast.cli", "report")
+    assert ran.returncode == ExitCode.OK, ran.stderr
+    assert (release / "reports/history.jsonl").read_text().splitlines() == history.splitlines()
+    page = (release / "reports/latest/index.html").read_text()
+    broken = {label["value"] for one in stored if one["status"] == "failed" for label in one["labels"]}
+    promises = sorted(one for one in broken if one.startswith("JS-"))
+    assert promises
+    assert [one for one in promises if one not in page] == []
+    listed = python(release, "-m", "holdfast.cli", "catalogue").stdout.splitlines()
+    words = {line.split()[0]: line for line in listed if line}
+    assert [one for one in promises if "broken (1 January 2026" not in words[one]] == []
+
+
+def rerun_of(release: Path, features: Path) -> list[Any]:
+    os.environ["HOLDFAST_RUN_DIR"] = str(release / RUN)
+    found = [read(file) for file in sorted(features.rglob("*.feature"))]
+    rerun.leave_out(found, selection.settings_of(rerun.ARGUMENTS))
+    return [one for feature in found for one in feature.walk_scenarios() if not one.should_skip]
+
+
+def test_red_results_of_15a9604_are_run_again(tmp_path: Path) -> None:
+    release = unpack("15a9604", tmp_path)
+    again = rerun_of(release, CHECKOUT / "support/tests/mixture/features")
+    red = {one.name for one in read_results(release / RUN / "results") if one.status == "failed"}
+    assert red & {one.name for one in again}
+
+
+def test_red_results_of_renamed_scenarios_name_their_promises(first: Path) -> None:
+    with pytest.raises(Refusal, match=r"renamed since.*holdfast test --tags '@JS-\d+"):
+        rerun_of(first, CHECKOUT / "features/jewelry-shop")
