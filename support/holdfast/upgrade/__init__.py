@@ -33,8 +33,9 @@ def upgrade(paths: Sequence[Path], say: Callable[[str], object], *, dry_run: boo
             encoding = next((name for mark, name in _MARKS.items() if data.startswith(mark)), "utf-8")
             text = data.decode(encoding, "surrogateescape")
             lines = text.removeprefix("\ufeff").splitlines(keepends=True)
-            for line, remark, to_do in _REWRITERS[file.suffix.lower()](real, lines):
-                say(f"{shown}:{line}: {remark}")
+            for line, remark, to_do in list(_REWRITERS[file.suffix.lower()](real, lines)):
+                now = line if dry_run else len("".join(lines[: line - 1]).splitlines()) + 1  # one may have become two
+                say(f"{shown}:{now}: {remark}")
                 left += to_do
             new = ("\ufeff" * text.startswith("\ufeff") + "".join(lines)).encode(encoding, "surrogateescape")
             if new != data:

@@ -17,8 +17,8 @@ run = Path("reports/runs/20260101T000000Z-old").absolute()
 formatter = ["-f", "support.evidence.formatter:HoldfastFormatter", "-o", "unused"]
 variables = os.environ | {"HOLDFAST_RUN_DIR": str(run)}
 subprocess.run([sys.executable, "-m", "behave", *formatter], cwd="support/tests/mixture", env=variables, check=False)
-for file in run.glob("results/*-result.json"):  # tracebacks name where the packages are installed
-    file.write_text(file.read_text().replace(sys.prefix, ".venv"))
+for file in run.glob("results/*"):  # tracebacks name where the packages are installed
+    file.write_bytes(file.read_bytes().replace(sys.prefix.encode(), b".venv"))
 report.build(run / "results", Path("unused.html"), run_name="old")  # which writes the history
 
 remedies = [

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import os
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -81,8 +82,8 @@ def test_what_format_1_forbade_stays_forbidden_and_nothing_is_dropped_silently(
     assert lacking == [True, True, True, False]
     assert (profile.cluster.fingerprint, profile.site.scheme, profile.site.entrance) == ("abc", "https", "edge")
     assert profile.expected["JS-503"].reason == "known"
-    told = capsys.readouterr().err
-    assert all(key in told for key in ("system,", "limits.outage.value", "expected.JS-503.verdict"))
+    told = capsys.readouterr().err.partition("no effect")[2]
+    assert all(key in told for key in ("system", "limits.outage.value", "expected.JS-503.verdict"))
 
 
 @pytest.mark.parametrize("section", ["kube", "parts", "entrance", "services", "credentials", "autoscaler"])
@@ -119,6 +120,7 @@ def test_a_fault_record_is_read_whole(release: Path) -> None:
 
 
 def test_results_and_history_make_a_report_and_a_catalogue(release: Path) -> None:
+    shutil.rmtree(release / "features")  # a workspace with nothing but its reports
     (release / "holdfast.yaml").touch()
     stored = [json.loads(file.read_text()) for file in release.glob(f"{RUN}/results/*-result.json")]
     history = (release / "reports/history.jsonl").read_text()
