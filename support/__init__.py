@@ -228,7 +228,7 @@ def import_for(old: str, local: str, attributes: Sequence[str]) -> str:
     return f"from {home} import {name}{f' as {local}' if local != name else ''}" if fits else ""
 
 
-class _Aliases(MetaPathFinder, SourceLoader):
+class _Aliases(MetaPathFinder, SourceLoader):  # type: ignore[misc]  # typeshed disagrees with itself
     """Each old module is a stand-in that hands out the objects of today's."""
 
     def find_spec(self, fullname: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
