@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
 from behave.step_registry import StepRegistry, registry
 
-from holdfast.base.paths import is_own
 from holdfast.checks.victims import Victim
 from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
 from holdfast.profiles.promised import whole_words
@@ -19,6 +18,7 @@ from holdfast.profiles.subject import CALLED, about
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
+from holdfast.runner.subjects import runs_for
 from holdfast.runner.vocabulary import Scope
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
@@ -26,8 +26,8 @@ _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
 def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
     """A line with the reason and the remedy for each such step of these scenarios."""
-    subjects = cache(_subjects)
-    steps = [(step, subjects(_folder(one.feature))) for one in scenarios for step in one.all_steps]
+    subjects = cache(partial(_subjects, vocabulary.readable(profile_names())))
+    steps = [(step, subjects(str(one.feature.filename))) for one in scenarios for step in one.all_steps]
     definitions = [(step, of, known.find_step_definition(step)) for step, of in steps if of]
     check = _Check(vocabulary.registered())
     found = [line for step, of, definition in definitions if definition for line in check.lines(step, definition, of)]
@@ -60,15 +60,11 @@ class _Subject:
         return missing[0] if missing and not (either and missing != named) else ""
 
 
-def _folder(feature: Any) -> str:
-    """The folder that says whom a feature is about; empty for a team's feature about the run's profiles."""
-    folder = system_of(str(feature.filename))
-    return folder if folder in SYSTEMS or folder in GENERAL or not is_own(feature.filename) else ""
-
-
-def _subjects(folder: str) -> list[_Subject]:
-    chosen = vocabulary.readable(profile_names())
-    profiles = {name: profile for name, profile in chosen.items() if not folder or folder in profile.promises}
+def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
+    folder = system_of(file)
+    profiles = {name: profile for name, profile in chosen.items() if runs_for(file, profile)}
+    if folder not in GENERAL:  # as the run does: those that name a team's folder, if any does
+        profiles = {name: one for name, one in profiles.items() if folder in one.promises} or profiles
     if folder in SYSTEMS and folder not in (one.name for one in vocabulary.registered().systems):
         return []  # no profile of the run promises it, so it is skipped
     if not profiles and folder in known_profiles():
@@ -89,8 +85,7 @@ class _Check:
 
     def __init__(self, scope: Scope) -> None:
         self._words = vocabulary.words_by_owner(scope)
-        self._general = {file.name for file in vocabulary.step_files()}
-        self._files = {one.name: {file.resolve() for file in vocabulary.step_files(one)} for one in scope.systems}
+        self._systems = [one.name for one in scope.systems]
 
     def lines(self, step: Any, definition: Any, subjects: Sequence[_Subject]) -> Iterator[str]:
         """One for each subject that the step does not fit."""
@@ -99,13 +94,12 @@ class _Check:
                 yield f'{step.location}: "{step.name}" {why}'
 
     def _why(self, step: Any, definition: Any, subject: _Subject) -> str:
-        file, types = Path(definition.location.filename).resolve(), dict(_PARAMETER.findall(definition.pattern))
-        owners = [name for name, files in self._files.items() if file in files]
-        possible = [name for name in self._files if subject.systems is None or name in subject.systems]
-        remedy = f"`holdfast steps {next(iter(subject.systems or owners), 'WORD')}` lists what fits."
+        owners, types = vocabulary.owners_of(definition.location.filename), dict(_PARAMETER.findall(definition.pattern))
+        possible = [name for name in self._systems if subject.systems is None or name in subject.systems]
+        remedy = f"`holdfast steps {next(iter(subject.systems or owners or ()), 'WORD')}` lists what fits."
         if owners and not (possible := [name for name in possible if name in owners]):
             return f"is a step of {' and '.join(owners)}, not of {subject.title}. {remedy}"
-        is_general = not owners and file.name in self._general
+        is_general = owners == []
         vocabulary.prefer(systems_in(possible))
         arguments = definition.match(step.name).arguments or ()
         for argument in arguments:

@@ -12,8 +12,8 @@ from pathlib import Path
 import behave
 import parse
 from behave.matchers import ParseMatcher
-from behave.runner_util import exec_file
-from behave.step_registry import registry
+from behave.runner_util import PathManager, exec_file
+from behave.step_registry import registry, setup_step_decorators
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import examples_dir, shipped_dir
@@ -87,6 +87,7 @@ class _State:
     """Global, as behave's registries of types and steps are."""
 
     scope: Scope | None = None  # what is registered
+    files: dict[Path, list[str]] = field(default_factory=dict)  # those loaded, each with its systems
     preferred: list[str] = field(default_factory=list)  # the systems of the running scenario
 
 
@@ -253,14 +254,23 @@ def registered() -> Scope:
     return _STATE.scope or Scope((), ())
 
 
-def step_files(system: System | None = None) -> list[Path]:
-    """The step files of a system; without one the general ones, which import no example."""
-    folder = shipped_dir() / "steps"
-    if system is None:
-        files = sorted(folder.glob("*_steps.py"))
-        return [file for file in files if f"from {examples_dir().name}" not in file.read_text(encoding="utf-8")]
-    found = ([Path(one)] if Path(one).is_absolute() else sorted(folder.glob(str(one))) for one in system.steps)
-    return [file for files in found for file in files]
+def owners_of(file: str) -> list[str] | None:
+    """The systems whose step file this is: none for a general one, None for one that `load` has not loaded."""
+    return _STATE.files.get(Path(file).resolve())
+
+
+def _step_files(systems: Sequence[System]) -> dict[Path, list[str]]:
+    """File -> the systems that name it. One that none names is loaded unless it imports an example not in play."""
+    folder, found = shipped_dir() / "steps", dict[Path, list[str]]()
+    for file in sorted(folder.glob("*.py")):
+        imported = re.findall(rf"^(?:from|import) {examples_dir().name}\.(\w+)", file.read_text("utf-8"), re.MULTILINE)
+        if not imported or any(one.name.replace("-", "_") in imported for one in systems):
+            found[file.resolve()] = []
+    for system in systems:
+        for one in system.steps:
+            for file in [Path(one)] if Path(one).is_absolute() else sorted(folder.glob(str(one))):
+                found.setdefault(file.resolve(), []).append(system.name)
+    return found
 
 
 def load(features: Iterable[str | Path] | None = None) -> None:
@@ -277,20 +287,25 @@ def load(features: Iterable[str | Path] | None = None) -> None:
 
 def _load(scope: Scope) -> None:
     register(scope)
-    for file in dict.fromkeys(file for system in (None, *scope.systems) for file in step_files(system)):
-        if own := [one for one in scope.systems if file in step_files(one)]:
-            behave.register_type(**resolved(own[0].types))  # a step keeps the types it was defined with
-        exec_file(str(file), {})
+    _STATE.files = _step_files(scope.systems)
+    names: dict[str, object] = {"use_step_matcher": behave.use_step_matcher}
+    setup_step_decorators(names)  # what behave gives to a step file without an import
+    with PathManager([str(shipped_dir() / "steps")]):
+        for file, owners in _STATE.files.items():
+            for system in systems_in(owners):
+                behave.register_type(**resolved(system.types))  # a step keeps the types it was defined with
+            exec_file(str(file), dict(names))
+            behave.use_default_step_matcher()
 
 
 @contextmanager
 def everything() -> Iterator[None]:
     """Meanwhile behave knows the steps and words of all systems: to explain a sentence that is not in play."""
-    before, steps, types = _STATE.scope, registry.steps, dict(ParseMatcher.TYPE_REGISTRY)
+    before, steps, types = (_STATE.scope, _STATE.files), registry.steps, dict(ParseMatcher.TYPE_REGISTRY)
     registry.clear()
     try:
         _load(_named())
         yield
     finally:
-        _STATE.scope, registry.steps = before, steps
+        (_STATE.scope, _STATE.files), registry.steps = before, steps
         ParseMatcher.TYPE_REGISTRY.update(types)

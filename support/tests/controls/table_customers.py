@@ -46,7 +46,7 @@ _READ: dict[str, Any] = {
     "ledger.read_everywhere": _ALL,
     "ledger.read_at": ReadBack([LEDGER]),
     "installation.damage": (),
-    "jewelry_shop/customers._listed": [],
+    "customers._listed": [],
 }
 
 

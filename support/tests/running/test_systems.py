@@ -41,6 +41,12 @@ SYSTEM = System(
     features=Path(__file__).with_name("features"),
 )
 """
+BAKERY_PROFILE = """
+title: A bakery
+promises: [bakery]
+cluster: {namespace: bakery}
+own: {ovens: 2}
+"""
 BAKERY_STEPS = """
 from holdfast.runner.grammar import then
 
@@ -153,3 +159,22 @@ for name in ("bakery", "bud-stack"):
 """
     ended = python("-c", program, path=bakery)
     assert ended.stdout.startswith("the bakery's\n<function look_up"), ended.stderr
+
+
+def test_a_package_brings_a_system_with_its_steps_and_features(bakery: Path) -> None:
+    (profile := bakery / "profile.yaml").write_text(BAKERY_PROFILE)
+    ended = python("-m", "behave", "--dry-run", "-f", "plain", "features/bakery", profile=str(profile), path=bakery)
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert "Then there is dark bread" in ended.stdout
+    assert ended.stdout.endswith("All sentences exist.\n")
+
+
+def test_a_run_for_postgres_alone_imports_no_example() -> None:
+    program = """
+import sys
+from behave.__main__ import main
+code = main(["--dry-run", "-f", "null", "features/postgres"])
+print(code, [name for name in sys.modules if name.startswith("holdfast_examples")])
+"""
+    ended = python("-c", program, profile="patroni")
+    assert ended.stdout.endswith("All sentences exist.\n0 []\n"), ended.stdout + ended.stderr

@@ -14,7 +14,6 @@ from behave.matchers import ParseMatcher
 from behave.parser import parse_feature
 from behave.step_registry import StepRegistry
 
-from holdfast.base import feature_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.runner import runner
@@ -83,8 +82,8 @@ def test_a_misspelt_tag_ends_every_run(
         (tmp_path / folder).mkdir()
     file = tmp_path / "features" / "one.feature"
     file.write_text(TEXT.replace("  Scenario", f"  @{tag}\n  Scenario"))
-    for module in (runner, feature_files):
-        monkeypatch.setattr(module, "project_dir", lambda: tmp_path)
+    (tmp_path / "holdfast.yaml").touch()  # which makes it a workspace
+    monkeypatch.chdir(tmp_path)
     config = Configuration([*dry, "--tags", selection, str(file)], load_config=False)
     with pytest.raises(SystemExit) as ended:
         runner.HoldfastRunner(config).run()
