@@ -169,12 +169,15 @@ def test_a_package_brings_a_system_with_its_steps_and_features(bakery: Path) -> 
     assert ended.stdout.endswith("All sentences exist.\n")
 
 
-def test_a_run_for_postgres_alone_imports_no_example() -> None:
+def test_a_run_for_postgres_alone_imports_no_example(tmp_path: Path) -> None:
+    """In a team's workspace. In the checkout the check of all features' tags reads each system's section `own`."""
+    (tmp_path / "holdfast.yaml").touch()
     program = """
-import sys
+import os, sys
+os.chdir(sys.argv[1])
 from behave.__main__ import main
-code = main(["--dry-run", "-f", "null", "features/postgres"])
+code = main(["--runner=holdfast.runner.runner:HoldfastRunner", "--dry-run", "-f", "null"])
 print(code, [name for name in sys.modules if name.startswith("holdfast_examples")])
 """
-    ended = python("-c", program, profile="patroni")
+    ended = python("-c", program, str(tmp_path), profile="patroni")
     assert ended.stdout.endswith("All sentences exist.\n0 []\n"), ended.stdout + ended.stderr
