@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.calls import proxy_faults
-from holdfast.checks.victims import Victim
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import BehaveContext, World
 
 

@@ -7,7 +7,7 @@ from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
 from holdfast.stores.postgres import replication_at_rest
-from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.redis import durability
 from holdfast_examples.jewelry_shop.binding import (
     counters,
@@ -70,7 +70,7 @@ def sale_is_on_both_copies(context: BehaveContext, limit: Duration) -> None:
 @then("every part of the shop uses the new leader within {limit:Duration}")
 def every_part_uses_new_leader(context: BehaveContext, limit: Duration) -> None:
     """Each instance from before the failure has stored something there, in time and without a restart."""
-    followed = following.read(context.world, Failover.of(context.world))
+    followed = following.read(context.world, PostgresFailover.of(context.world))
     expect(followed, following.all_follow_within(limit), "A part of the shop did not use the new leader by itself")
 
 

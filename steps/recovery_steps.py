@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Deadline
 from holdfast.checks import completeness, nodes, served
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
@@ -13,10 +12,7 @@ from holdfast.scenario import fault_injection
 from holdfast.scenario.comparison import Compared, has_no_differences
 from holdfast.scenario.incident import keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
-from holdfast.stores import single_roles
-from holdfast.stores.postgres import failover, leadership, ledger, rejoin
-from holdfast.stores.postgres.failover import Failover
-from holdfast.stores.redis import failover as master_failover
+from holdfast.stores import failover, ledger, split_brain
 from holdfast.web import read_back
 from holdfast.workloads import hung_instance
 
@@ -37,24 +33,29 @@ def customers_are_back_after(context: BehaveContext, are_back: str, limit: Durat
     expect(judged, keeps_the_promise(f"customers served within {limit}"), reason)
 
 
-@then("another database leads")
-def another_database_leads(context: BehaveContext) -> None:
-    """It has confirmed sales, and the database has recorded when and why the leader changed."""
-    look, within = leadership.changes(Failover.of(context.world)), context.suite.limits.at_rest
-    context.world.eventually(look, leadership.is_led_by_another(), within, "No other database took over")
+@then("another {store:Member} leads")
+def another_member_leads(context: BehaveContext, store: str) -> None:
+    """One of the copies has taken over, and has confirmed new data."""
+    failover.demand_promotion(context.world, None, store)
 
 
-@then("another cache server leads within {limit:Duration}")
-def another_cache_server_leads(context: BehaveContext, limit: Duration) -> None:
-    """All who watch the cache name the same other server, in time after the failure."""
-    master_failover.demand_promotion(context.world, limit)
+@then("another {store:Member} leads within {limit:Duration}")
+def another_member_leads_in_time(context: BehaveContext, store: str, limit: Duration) -> None:
+    """The same, in time after the failure."""
+    failover.demand_promotion(context.world, limit, store)
+
+
+@then("the {store:Store} accepts new data again within {limit:Duration}")
+def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
+    """Data is confirmed again in time after the loss, or after the copies of a cache are back."""
+    failover.demand_writes_again(context.world, store, limit)
 
 
 @then("there was never more than one {role:Role}")
 def there_was_one_at_most(context: BehaveContext, role: str) -> None:
     """At no moment since the failure have two of them led at the same time."""
-    seen = single_roles.look(context.world, role)
-    expect(seen, single_roles.were_held_by_one(), f"There was more than one {role} at the same time")
+    seen = split_brain.look(context.world, role)
+    expect(seen, split_brain.were_held_by_one(), f"There was more than one {role} at the same time")
 
 
 @then("the {part:Complete} is complete again within {limit:Duration}")
@@ -77,26 +78,11 @@ def confirmed_things_are_there(context: BehaveContext) -> None:
     read_back.demand_all_there(context.world)
 
 
-@then("nothing that only the former leader had stored is left")
-def nothing_is_left(context: BehaveContext) -> None:
-    """No database has it any more, the former leader included."""
-    seen = rejoin.look(context.world, Deadline(context.suite.limits.at_rest))
-    expect(seen, rejoin.has_no_rows_of_its_own(), "Something that no customer was told of is still stored")
-
-
 @then("the {kept:Keepsake} is still there")
 def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Compared]) -> None:
     """Whoever has left it finds it as it was, whatever has happened to the cache."""
     found = kept(context.world)
     expect(found, has_no_differences(), f"The {found.what} is not there any more as it was")
-
-
-@then("the remaining copy has every sale before it is confirmed")
-def remaining_copy_is_the_first(context: BehaveContext) -> None:
-    """While the lost one is away, the other one has each sale before it is confirmed."""
-    incident, within = Failover.of(context.world), context.suite.limits.at_rest
-    reason = "The remaining copy did not become the first copy"
-    context.world.eventually(lambda left: rejoin.synchrony(incident, left), rejoin.is_taken_over(), within, reason)
 
 
 @then("no instance of the {part:Part} has restarted")

@@ -10,8 +10,7 @@ from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import traffic
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores import writers
-from holdfast.stores.postgres import writer
+from holdfast.stores.store import store_of
 from holdfast.web import endurance
 
 
@@ -37,14 +36,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic.begin(context.world, writers.WRITERS[store](context.world.installation))
-
-
-@given("a program on this machine keeps writing to the leading database")
-def somebody_writes_beside_leader(context: BehaveContext) -> None:
-    """In the leading database itself, from its own machine, whatever happens to the others."""
-    system = context.world.installation
-    writer.write_beside(system, context.world.traffic, system.database.leading_pod())
+    traffic.begin(context.world, store_of(context.world.installation, store).write())
 
 
 @then("no customer was turned away")

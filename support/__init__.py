@@ -42,8 +42,8 @@ _MODULES = {
     "components.looked_up": "holdfast.scenario.inspection_results",
     "components.lookups": "holdfast.checks.inspections",
     "components.postgres": "holdfast.stores.postgres",
-    "components.postgres.cnpg": "holdfast.stores.postgres.managers.cnpg",
-    "components.postgres.patroni": "holdfast.stores.postgres.managers.patroni",
+    "components.postgres.cnpg": "holdfast.stores.postgres.managers.cnpg.manager",
+    "components.postgres.patroni": "holdfast.stores.postgres.managers.patroni.manager",
     "components.postgres.sign_in": "holdfast.stores.postgres.authentication",
     "components.quota": "holdfast.quota",
     "components.readiness": "holdfast.workloads.readiness",
@@ -53,8 +53,8 @@ _MODULES = {
     "components.refusals": "holdfast.scenario.refusals",
     "components.sales": "holdfast_examples.common.binding.sales",
     "components.services": "holdfast.scenario.services",
-    "components.single_roles": "holdfast.stores.single_roles",
-    "components.stores": "holdfast.stores.writers",
+    "components.single_roles": "holdfast.stores.split_brain",
+    "components.stores": "holdfast.stores.words",
     "components.traffic": "holdfast.scenario.traffic",
     "components.web": "holdfast.web",
     "components.web.any_system": "holdfast.web.generic_system",
@@ -71,6 +71,9 @@ _MODULES = {
     "components.workloads.in_effect": "holdfast.workloads.fault_window",
     "components.workloads.workloads": "holdfast.scenario.workloads",
     "discovery": "holdfast.discovery",
+    "discovery.check": "holdfast.runner.profile_check",
+    "discovery.postgres": "holdfast.stores.postgres.discovery",
+    "discovery.redis": "holdfast.stores.redis.discovery",
     "equipment": "holdfast.runner.equipment",
     "errors": "holdfast.base.errors",
     "evidence": "holdfast.report",
@@ -80,6 +83,7 @@ _MODULES = {
     "evidence.places": "holdfast.report.folders",
     "expect": "holdfast.base.expect",
     "faults": "holdfast.faults",
+    "faults.divergence": "holdfast.stores.postgres.divergence",
     "faults.machines": "holdfast.faults.nodes",
     "faults.ways": "holdfast.faults.packet_drop",
     "feature_files": "holdfast.base.feature_files",
@@ -150,7 +154,7 @@ _RENAMED = {
     "InEffect": "FaultWindow",
     "InsideWay": "InClusterClient",
     "InstanceWay": "PodClient",
-    "Led": "Replicated",
+    "Led": "Store",
     "Life": "ContainerRestarts",
     "MachineFault": "NodeFault",
     "Machines": "NodeContainers",
@@ -174,7 +178,18 @@ _RENAMED = {
     "open_fault_desk": "open_fault_session",
 }
 # "old module:name" -> "module:name", for what has left its module.
-_MOVED: dict[str, str] = {}
+_MOVED: dict[str, str] = {
+    "components.postgres.failover:Failover": "holdfast.stores.postgres.failover:PostgresFailover",
+    "components.postgres.failover:MOMENTS": "holdfast.stores.failover:MOMENTS",
+    "components.redis.failover:demand_promotion": "holdfast.stores.failover:demand_promotion",
+    "components.redis.failover:demand_writes_again": "holdfast.stores.failover:demand_writes_again",
+    "components.postgres.ledger:read_stored": "holdfast.stores.ledger:read_stored",
+    "components.postgres.ledger:keeps_what_was_confirmed": "holdfast.stores.ledger:keeps_what_was_confirmed",
+    "components.postgres.cluster:Postgres": "holdfast.stores.postgres.kind:PostgresStore",
+    "components.redis.cluster:Redis": "holdfast.stores.redis.kind:RedisStore",
+    "components.stores:WRITERS": "support:WRITERS",
+}
+WRITERS = {"database": lambda system: system.database.write(), "cache": lambda system: system.cache.write()}
 # Old module -> (class by its old name, old member, today's). The class gets the member back when it is imported.
 _MEMBERS = {
     "components.leaders": [

@@ -49,7 +49,7 @@ def check(say: Say, *, offline: bool) -> int:
     except Refusal:
         say("It was not compared with a cluster; --offline checks only the file.")
         raise
-    from holdfast.discovery.check import check as compare  # which takes a second to load
+    from holdfast.runner.profile_check import check as compare  # which takes a second to load
 
     code = int(ExitCode.OK)
     for name, profile in where.profiles.items():

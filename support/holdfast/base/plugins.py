@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 from importlib.metadata import EntryPoint, entry_points
+from importlib.util import find_spec
+from pathlib import Path
 from typing import TypeVar, cast
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -43,6 +45,15 @@ class Plugins(Mapping[str, T]):
         except (ImportError, AttributeError) as error:
             sentence = f'The plugin "{name}" ({self._group}: {point.value}) cannot be loaded: {error}.'
             raise Refusal(sentence, "Reinstall or uninstall the package that provides it.", ExitCode.USAGE) from error
+
+    def beside(self, file: str) -> dict[str, Path]:
+        """Module name -> path of each plugin's file of this name, found without loading the plugin."""
+        found = {}
+        for package in (point.module.rpartition(".")[0] for point in self._points.values()):
+            spec = find_spec(package) if package else None
+            if spec and spec.origin and (path := Path(spec.origin).with_name(file)).exists():
+                found[f"{package}.{path.stem}"] = path
+        return found
 
     def __contains__(self, name: object) -> bool:
         return name in self._points

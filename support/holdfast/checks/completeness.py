@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from holdfast.base.expect import expect
 from holdfast.checks import cold_start
-from holdfast.profiles import model
 from holdfast.scenario import fault_injection
-from holdfast.scenario.incident import Incident
+from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import rejoin
-from holdfast.stores.redis import cluster, durability, roles
-from holdfast.stores.redis import failover as master_failover
+from holdfast.stores.store import Store
 from holdfast.workloads import hung_instance, liveness, replacement
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
@@ -29,51 +25,18 @@ def demand_complete(world: World, name: str, limit: float) -> None:
         for part in [world.installation.application] if hung else world.installation.serving:
             _demand_instances(world, part, limit)
         return
-    entry = world.installation.profile.entry(name)
-    if isinstance(entry, model.Postgres):
-        _demand_database(world, limit)
-    elif isinstance(entry, model.Redis):
-        _demand_cache(world, limit)
+    if isinstance(store := world.the(Workload, name), Store):
+        store.demand_complete(world, limit)
     else:
         _demand_instances(world, name, limit)
 
 
 def _demand_system(world: World, limit: float) -> None:
     """After a total outage it must also store something new, and nothing may restart again and again."""
-    if world.find_incident(cold_start.ColdStart):
+    if world.things.find(cold_start.ColdStart):
         cold_start.demand_whole(world, limit)
     else:
         fault_injection.after_a_loss(world).demand_full_strength(limit)
-
-
-def _demand_database(world: World, limit: float) -> None:
-    """A former leader that has stored something alone must also have given it up."""
-    incident = world.find_incident(Incident)
-    if incident:
-        incident.await_end()
-    if world.things.find(rejoin.Divergence):
-        rejoin.demand_return(world, limit)
-    else:
-        rejoin.await_rejoin(world, limit)
-
-
-def _demand_cache(world: World, limit: float) -> None:
-    """A server that was restarted, or replaced as the leader, must also have its new role.
-
-    After the loss of one server after the other each must have been back in time, with everything that it had kept.
-    """
-    losses = world.things.find(durability.ServerLosses)
-    if losses:
-        reason = "A cache server did not come back with what it had kept"
-        expect(losses, durability.come_back_with_the_value(limit), reason)
-    if world.things.find(roles.RestartedServer):
-        roles.demand_its_place(world)
-    incident = world.find_incident(master_failover.MasterFailover)
-    if incident:
-        incident.await_end()
-    if incident and incident.replaced:
-        master_failover.demand_former_master_follows(world, limit)
-    cluster.demand_followers(world, limit)
 
 
 def _demand_instances(world: World, name: str, limit: float) -> None:

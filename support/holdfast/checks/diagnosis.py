@@ -18,18 +18,18 @@ from holdfast.kube.selectors import selects
 from holdfast.kube.workloads import failed_checks
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
+from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import redact
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.services import unheard
 from holdfast.scenario.workloads import Pod, all_pods, are_complete
-from holdfast.stores.postgres.cluster import Postgres, agrees_on_one_leader
+from holdfast.stores.store import Store
 from holdfast.web.ingress import unserved_ingresses
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover (JS-503)
 _METRICS = "v1beta1.metrics.k8s.io"
 _FIGURES_S = 60.0  # seconds until the use of new instances is promised to be known (JS-1003)
 _LOOK_S = 10.0  # seconds for one look at all database members
-_HISTORY = 3  # changes of leadership that are shown: the present leader's and the two before
 _LINES = 10  # a cause that stands further down is one that a person still searches for
 _LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s
 _QUOTED = 200  # characters of an error: the logs themselves are attached
@@ -164,14 +164,14 @@ def _database(system: Installation) -> Look:
     refused = system.refused_write()
     seen, causes = [f"a write by a customer: {refused or 'confirmed'}"], [refused] if refused else []
     for database in _databases(system):
-        view = database.view(Deadline(_LOOK_S))
+        view = database.leadership(Deadline(_LOOK_S))
         seen.append(str(view))
-        causes += agrees_on_one_leader(database.entry.least - 1).complaints(view)
+        causes += [*view.disputes, *view.gaps]
     return seen, causes
 
 
-def _databases(system: Installation) -> list[Postgres]:
-    return [one for one in system.components if isinstance(one, Postgres)]
+def _databases(system: Installation) -> list[Store]:
+    return [one for one in system.components if isinstance(one, Store) and one.entry.noun == DATABASE]
 
 
 def _growth(system: Installation) -> Look:
@@ -211,17 +211,8 @@ def _metrics(system: Installation) -> str:
 
 
 def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
-    seen, causes = [], []
-    for database in _databases(system):
-        live = database.settings()
-        if not live:
-            raise Unknown("the live settings of the failover cannot be read")
-        settings = database.manager.timing(live, system.clients())
-        history = [" ".join(map(str, entry[:5])) for entry in database.history()[-_HISTORY:]]
-        seen += [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
-        seen.append(f"history: {'; '.join(history) or 'no change of leadership yet'}")
-        causes += settings.blame(limit)
-    return seen, causes
+    reports = [database.failover_report(limit) for database in _databases(system)]
+    return [line for seen, _ in reports for line in seen], [cause for _, causes in reports for cause in causes]
 
 
 def _fences(system: Installation) -> Look:

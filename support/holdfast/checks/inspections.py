@@ -13,9 +13,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.leaders import Leader
-from holdfast.stores.postgres import backup, tables
-from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.redis.cluster import Redis
+from holdfast.stores.store import Store
 from holdfast.workloads import readiness, restarts
 
 LookUp = Callable[[World], object]  # gives what the scenario's next sentences speak of
@@ -31,8 +29,6 @@ _READERS: Mapping[str, Callable[[Installation], object]] = {
     "the settings and passwords": configuration.read_configuration,
     "the settings and passwords in use": in_use.ask_instances,
     "the processor and memory figures": usage.read,
-    "the backups": backup.read_latest,
-    "the databases": tables.look_up,
 }
 
 
@@ -48,7 +44,7 @@ def leader_of(name: str) -> LookUp:
 
     def look_up(world: World) -> Leader:
         store = world.the(Workload, name)
-        if not isinstance(store, Postgres | Redis):
+        if not isinstance(store, Store):
             raise Unknown(f"nobody leads the {name}")
         return Leader(store)
 

@@ -14,7 +14,8 @@ from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_w
 from holdfast.kube import ApiError
 from holdfast.observer import install
 from holdfast.observer.probe_pods import ProbePod, ProbePods
-from holdfast.profiles.model import Postgres, Redis, Sentinel, Workload
+from holdfast.profiles.model import Workload
+from holdfast.profiles.stores import Server
 from holdfast.report.attach import attach_text
 from holdfast.scenario.inspection_results import Answers
 from holdfast.scenario.installation import Installation
@@ -105,13 +106,15 @@ def strangers_outside(system: Installation) -> Callers:
     strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     outside = strangers.namespace()
     observer = {"holdfast.dev/role": "observer"}
-    database, cache = next(iter(system.profile.postgres)), next(iter(system.profile.redis))
-    served = system.profile.site.workloads[-1]
-    disguise = {**_labels(system, database), **_labels(system, served)}
+    served, stores = system.profile.site.workloads[-1], list(system.profile.stores)
+    disguise = {key: value for name in (*stores[:1], served) for key, value in _labels(system, name).items()}
     found = [
         strangers.add("a stranger", outside, "plain"),
         strangers.add(f"a stranger in the {served}'s colours", outside, "dressed", disguise | observer),
-        strangers.add(f"a stranger in the {cache}'s colours", outside, "disguised", _labels(system, cache)),
+        *(
+            strangers.add(f"a stranger in the {name}'s colours", outside, f"disguised-{number}", _labels(system, name))
+            for number, name in enumerate(stores[1:])
+        ),
         strangers.add("a stranger beside the observer", install.NAMESPACE, "neighbour"),
     ]
     strangers.wait(found)
@@ -221,7 +224,7 @@ def _as_caller(stranger: ProbePod) -> Caller:
 def _reaches(system: Installation, part: str) -> set[str]:
     """What a part may call; members of a database also call each other's supervisors, and the platform for the lock."""
     entry, known = system.profile.entry(part), set(system.profile.entry(part).reaches or ())
-    return known | {SUPERVISOR, PLATFORM} if isinstance(entry, Postgres) and entry.patroni and part in known else known
+    return known | {SUPERVISOR, PLATFORM} if _manager_port(entry) and part in known else known
 
 
 def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) -> list[Target]:
@@ -239,13 +242,15 @@ def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) 
 def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bool) -> list[Target]:
     """As clients call it: a store of several by each instance, everything else by its names. `inside`: from within."""
     entry = system.profile.entry(name)
-    if isinstance(entry, Redis | Sentinel):
-        return [_at(pod, name, entry.port, "redis") for pod in pods]
-    if isinstance(entry, Postgres) and inside:
-        supervisors = [_at(pod, SUPERVISOR, entry.patroni.port, "http", "/liveness") for pod in pods if entry.patroni]
-        return [*supervisors, *(_at(pod, name, entry.port, "sql") for pod in pods)]
-    how: How = "sql" if isinstance(entry, Postgres) else "http"
+    how: How = entry.speaks if isinstance(entry, Server) else "http"
+    if isinstance(entry, Server) and (entry.by_pod or inside):
+        managers = [_at(pod, SUPERVISOR, entry.manager_port, "http", "/liveness") for pod in pods if entry.manager_port]
+        return [*managers, *(_at(pod, name, entry.port, how) for pod in pods)]
     return [_named(name, service, port, how, entry.health) for service, port in _published(entry)]
+
+
+def _manager_port(entry: Workload) -> int:
+    return entry.manager_port if isinstance(entry, Server) else 0
 
 
 def _published(entry: Workload) -> list[tuple[str, int]]:
@@ -253,7 +258,7 @@ def _published(entry: Workload) -> list[tuple[str, int]]:
 
 
 def _store_targets(system: Installation) -> list[Target]:
-    stores = [name for name, entry in system.profile.entries.items() if isinstance(entry, Postgres | Redis | Sentinel)]
+    stores = [name for name, entry in system.profile.entries.items() if isinstance(entry, Server)]
     return [target for name in stores for target in _inner_ways_to(system, name)]
 
 
@@ -265,8 +270,7 @@ def _inner_ways_to(system: Installation, name: str) -> list[Target]:
     """Every instance by its address, and every Service by its full name, as a stranger would try."""
     entry, pods = system.profile.entry(name), _ready(system, name)
     found = [_at(pod, name, entry.port) for pod in pods]
-    if isinstance(entry, Postgres) and entry.patroni:
-        found += [_at(pod, SUPERVISOR, entry.patroni.port) for pod in pods]
+    found += [_at(pod, SUPERVISOR, _manager_port(entry)) for pod in pods if _manager_port(entry)]
     return found + [_named(name, f"{service}.{system.namespace}", port) for service, port in _published(entry)]
 
 

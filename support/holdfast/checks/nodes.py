@@ -13,7 +13,7 @@ from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
 from holdfast.observer import recovery_budget
 from holdfast.observer.verdicts import Measurement, Verdict, measure
-from holdfast.profiles import model
+from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import injector, node_faults, shaken_by_loss_of, warm_up
 from holdfast.scenario.incident import Figure, Incident
@@ -21,8 +21,8 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import THROUGH
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import failures
-from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores import failures
+from holdfast.stores.store import Store
 from holdfast.workloads.replacement import await_full_number
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
@@ -115,8 +115,9 @@ def _carry_every_part(world: World) -> None:
 def _carry_website(world: World) -> None:
     """Whatever else is on the machine is lost with it; one without the leader of a database is taken first."""
     system = world.installation
-    leading = {one.leading_pod().node for one in system.components if isinstance(one, Postgres)}
-    found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading, len(one.lacking)))
+    databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
+    leading_nodes = {one.leading_pod().node for one in databases if isinstance(one, Store)}
+    found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading_nodes, len(one.lacking)))
     if not found:
         raise Unknown("there is no machine that may fail")
     world.things.put(_filled(world, found[0]))
@@ -133,10 +134,10 @@ LOADS: Mapping[str, Callable[[World], None]] = {
 def _spread(system: Installation) -> list[str]:
     """Everything that has several instances, and that customers need.
 
-    Members of a database and Sentinels are spread over all machines anyway.
+    Most members of stores are spread over all nodes anyway.
     """
-    spread = (model.Postgres, model.Sentinel)
-    return [name for name, one in system.profile.entries.items() if one.least > 1 and not isinstance(one, spread)]
+    entries = system.profile.entries.items()
+    return [name for name, one in entries if one.least > 1 and not (isinstance(one, Server) and one.spread)]
 
 
 def _nodes(system: Installation, wanted: Sequence[str]) -> list[Node]:
@@ -172,7 +173,7 @@ def cut_power(world: World) -> LostNode:
     traffic.look_through(left)
     for name in left:
         traffic.others[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
-    leader = system.database.leading_pod() if system.profile.postgres else None
+    leader = system.database.leading_pod() if system.profile.section(DATABASE) else None
     if node.lacking or (leader and leader.node == node.name):
         raise Unknown(f"{node.name} carries the leader {leader}, or lacks {', '.join(node.lacking)}")
     bar = recovery_budget.parts_replaced(

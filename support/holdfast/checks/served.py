@@ -13,11 +13,12 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.observer.attempts import Attempt, Journal, unwatched
 from holdfast.observer.verdicts import service
+from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DENSE, INSTANCES, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.redis.failover import MasterFailover
+from holdfast.stores.failover import Failover
 from holdfast.web.causes import why_turned_away
 from holdfast.workloads import fault_window, rollout
 from holdfast.workloads.replacement import Deletion, Taken, await_full_number
@@ -101,7 +102,7 @@ def _during(incident: Incident) -> Served:
     attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
     if journal.interrupted:
         raise Unknown(f"the customers were interrupted: {journal.end_reason}")
-    causes = taken_out(incident).complaints() if isinstance(incident, MasterFailover) else ()
+    causes = taken_out(incident).complaints() if isinstance(incident, Failover) and incident.noun == CACHE else ()
     return _served(traffic, attempts, incident.fault, traffic.needed_in_failure, causes)
 
 

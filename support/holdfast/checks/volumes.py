@@ -4,22 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.checks.cold_start import not_persistent
 from holdfast.clients.sql import QuestionFailed
 from holdfast.kube import Json
 from holdfast.kube.workloads import claims_of, is_finished
 from holdfast.observer.observer import ObserverError, RedisAnswerError
 from holdfast.profiles import Profile
-from holdfast.profiles.model import Postgres, Redis, Sentinel, Volume, Workload
+from holdfast.profiles.model import Volume, Workload
+from holdfast.profiles.stores import DATABASE, Server
 from holdfast.quota.quota import amount
+from holdfast.scenario import workloads
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, read_pod
-
-_WRITE_AHEAD_LOG = "pg_wal"  # may be moved elsewhere by a link, and is as precious as the rest
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,7 +97,7 @@ def read_claims(system: Installation) -> Claims:
 
     Raises Unknown when the profile has no such database, and does not say which claims are agreed.
     """
-    unsaid = [word for word, part in system.profile.postgres.items() if not part.volume]
+    unsaid = [word for word, part in system.profile.section(DATABASE).items() if not part.volume]
     silent = unsaid and not any(part.volume for part in system.profile.entries.values())
     agreed = [] if silent else agreed_claims(system.profile)
     bodies = {
@@ -112,7 +110,7 @@ def read_claims(system: Installation) -> Claims:
         for word, name, volume in agreed
     ]
     mounted = {name for body in running for name in claims_of(body).values()}
-    stores = [word for word, part in system.profile.entries.items() if isinstance(part, Postgres | Redis | Sentinel)]
+    stores = [word for word, part in system.profile.entries.items() if isinstance(part, Server)]
     without = [word for word in stores if not system.profile.entry(word).volume and word not in unsaid]
     unused = sorted(set(bodies) - mounted) if agreed else []
     return Claims(claims, unused, without, _lost(system, bodies) if unsaid else [])
@@ -125,7 +123,7 @@ def _lost(system: Installation, claims: Mapping[str, Json]) -> list[str]:
     shared = [f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1]
     few = [] if len(bodies) >= least else [f"{len(bodies)} members instead of {least}"]
     going = [name for name, body in claims.items() if name in names and "deletionTimestamp" in body["metadata"]]
-    return [*few, *not_persistent(system), *shared, *(f"claim {name} is being removed" for name in going)]
+    return [*few, *system.database.not_persistent(), *shared, *(f"claim {name} is being removed" for name in going)]
 
 
 def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
@@ -147,7 +145,7 @@ def _users(system: Installation, word: str, claim: str, running: Sequence[Json])
         volumes = [volume for volume, name in claims_of(body).items() if name == claim]
         if volumes:
             pod = read_pod(body)
-            folders = _folders(system, part, pod) if pod.ready else []
+            folders = _folders(system, word, pod) if pod.ready else []
             found.append(Used(pod.name, pod.ready and not pod.leaving, _mounts(body, part, volumes), folders))
     return found
 
@@ -158,48 +156,12 @@ def _mounts(body: Json, part: Workload, volumes: Sequence[str]) -> list[str]:
     return [mount["mountPath"].rstrip("/") for mount in mounts if mount["name"] in volumes]
 
 
-def _folders(system: Installation, part: Workload, pod: Pod) -> list[DataFolder]:
+def _folders(system: Installation, word: str, pod: Pod) -> list[DataFolder]:
     try:
-        folders = _told_by(system, part, pod)
+        folders = system.the(workloads.Workload, word).data_folders(pod)
     except (QuestionFailed, ObserverError, RedisAnswerError) as error:
         raise Unknown(f"{pod.name} does not tell where it keeps its data: {error}") from error
-    return [DataFolder(folder, _mount_under(system, part, pod, folder)) for folder in folders]
-
-
-def _told_by(system: Installation, part: Workload, pod: Pod) -> list[str]:
-    """Where a store says that its data is. Raises Unknown of a workload that nobody can ask."""
-    match part:
-        case Postgres():
-            return _of_database(system, pod)
-        case Redis():
-            return _of_cache(system, pod)
-        case Sentinel():
-            return _of_watcher(system, pod)
-    raise Unknown(f"nobody knows how to ask {pod.name} where it keeps its data")
-
-
-def _of_database(system: Installation, pod: Pod) -> list[str]:
-    folder = str(system.sql.value(pod.ip, "SELECT current_setting('data_directory') AS folder"))
-    return [folder, f"{folder}/{_WRITE_AHEAD_LOG}"]
-
-
-def _of_cache(system: Installation, pod: Pod) -> list[str]:
-    folder = _table(system.cache.ask_server(pod, ["CONFIG", "GET", "dir"])[0]).get("dir", "")
-    return [folder] if folder else []
-
-
-def _of_watcher(system: Installation, pod: Pod) -> list[str]:
-    file = _table(system.cache.ask_watcher(pod, ["INFO", "server"])[0]).get("config_file", "").strip()
-    return [file.rpartition("/")[0]] if file else []
-
-
-def _table(told: Any) -> dict[str, str]:
-    """Names and values, whether they come as a table, in turn, or as lines of text."""
-    if isinstance(told, Mapping):
-        return {str(key): str(value) for key, value in told.items()}
-    if isinstance(told, str):
-        return dict(line.split(":", 1) for line in told.splitlines() if ":" in line)
-    return dict(zip(map(str, told[::2]), map(str, told[1::2]), strict=False))
+    return [DataFolder(folder, _mount_under(system, system.profile.entry(word), pod, folder)) for folder in folders]
 
 
 def _mount_under(system: Installation, part: Workload, pod: Pod, folder: str) -> str:

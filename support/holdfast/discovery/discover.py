@@ -12,13 +12,13 @@ from typing import Any
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.discovery import postgres, redis, web
+from holdfast.discovery import web
 from holdfast.discovery.namespace import Namespace, read
 from holdfast.discovery.workload import Found, Workload, workloads
 from holdfast.kube import ApiError, Cluster, NotFound
-from holdfast.profiles import GENERAL
+from holdfast.profiles.stores import KINDS
 
-_SECTIONS = ("workloads", *GENERAL)  # of a profile, in its order
+_SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
 _HEAD = "# Written by `holdfast discover`. Change what is wrong; support/docs/profiles.md explains every key."
 
 _UNKNOWN = ExitCode.UNKNOWN_SYSTEM
@@ -53,9 +53,10 @@ class Discovery:
         """A profile with everything that one can describe, as YAML with comments."""
         described = {section: [one for one in self.found if one.section == section] for section in _SECTIONS}
         where = {"namespace": self.namespace} | ({"context": self.context} if self.context else {})
+        folders = [kind.promises for key, kind in KINDS.items() if described[key]]
         lines = [
             _HEAD,
-            _line("promises", [section for section in GENERAL if described[section]]),
+            _line("promises", list(dict.fromkeys([*folders, *(["web"] if described["web"] else [])]))),
             _line("cluster", where, "nothing is broken under another context" if self.context else ""),
         ]
         for section, entries in described.items():
@@ -93,22 +94,17 @@ def save(text: str, file: Path) -> None:
 
 def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
     """Stores, then websites and programs. Who is called like another gets a longer name: a profile has each once."""
-    programs = [one for one in everything if not (postgres.server_of(one) or redis.is_redis(one))]
-    kinds = {
-        "program": web.websites(around, programs),
-        "database": postgres.databases(around, everything),
-        "cache": redis.caches(everything),
-    }
-    taken: set[str] = set()
-    found: dict[str, list[Found]] = {word: [] for word in kinds}
-    for word, several in kinds.items():
-        for one in several:
-            name = one.name
-            while name in taken:
-                name = f"{name} {word}"
-            taken.add(name)
-            found[word].append(replace(one, name=name))
-    return [*found["database"], *found["cache"], *found["program"]]
+    programs = [one for one in everything if not any(kind.runs(one) for kind in KINDS.values())]
+    sites = [("program", one) for one in web.websites(around, programs)]
+    stores = [(kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)]
+    found: dict[str, Found] = {}
+    for word, one in (*sites, *stores):
+        name = one.name
+        while name in found:
+            name = f"{name} {word}"
+        found[name] = replace(one, name=name)
+    named = list(found.values())
+    return [*named[len(sites) :], *named[: len(sites)]]
 
 
 def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found]) -> Refusal:
@@ -128,7 +124,8 @@ def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found]) -> Ref
         return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', hint, ExitCode.USAGE)
     except ApiError:  # whoever may not look at namespaces may still know theirs
         pass
-    sentence = f"In the namespace {name} runs nothing that holdfast knows: no PostgreSQL, no Redis, no website."
+    known = ", ".join(f"no {title}" for title in (*(kind.title for kind in KINDS.values()), "website"))
+    sentence = f"In the namespace {name} runs nothing that holdfast knows: {known}."
     return Refusal(sentence, "", _UNKNOWN)
 
 

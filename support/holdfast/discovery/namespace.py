@@ -11,19 +11,18 @@ from typing import Any, TypeVar
 from holdfast.base.waiting import Deadline
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
 from holdfast.profiles.model import Web
+from holdfast.profiles.stores import KINDS
 from holdfast.scenario.installation import is_entrance
 
 T = TypeVar("T")
 
 # Ten seconds are promised for a look; starting, signing in and writing take four of them on a slow machine.
 WITHIN_S = 6.0
-PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication, which CloudNativePG manages
 _KINDS = (
     *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
-    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "clusters", PUBLICATIONS),
+    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets"),
 )
 _ENTRANCE, _CLASSES = "entrance", "ingressclasses"
-_OPERATED = "cnpg.io/cluster"  # the label of the pods of such a cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,19 +43,21 @@ class Namespace:
 
 def read(cluster: Cluster, name: str) -> Namespace:
     """Everything that tells of databases, caches and websites there. Secrets are not read."""
-    asked: dict[str, Callable[[], Sequence[Json]]] = {kind: partial(cluster.list, kind, name) for kind in _KINDS}
+    custom = {kind: label for store in KINDS.values() for kind, label in store.resources().items()}
+    asked: dict[str, Callable[[], Sequence[Json]]]
+    asked = {kind: partial(cluster.list, kind, name) for kind in (*_KINDS, *custom)}
     asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
     asked[_CLASSES] = partial(cluster.list, _CLASSES)
     answers = at_once(asked)
     found = {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}
     controllers, classes = found.pop(_ENTRANCE, ()), found.pop(_CLASSES, None)
-    operated = any(_OPERATED in (pod["metadata"].get("labels") or {}) for pod in found.get("pods", ()))
+    labels = {label for pod in found.get("pods", ()) for label in pod["metadata"].get("labels") or {}}
     unread = [
         f"{kind}: {error.reason}"
         for kind, error in answers.items()
         # A kind that the cluster does not know has no objects; but who may not look at one is not told so.
         if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
-        if kind not in ("clusters", PUBLICATIONS) or operated
+        if kind not in custom or custom[kind] in labels
     ]
     return Namespace(name, found, unread, any(map(is_entrance, controllers)), controllers, classes)
 

@@ -7,22 +7,30 @@ from /proc alone: no image needs files or programs for this. Process 1 can be ne
 from __future__ import annotations
 
 from collections.abc import Sequence
-from enum import StrEnum
+from typing import ClassVar
 
 
-class Processes(StrEnum):
-    """Which processes of a container; the values are functions of the script below."""
+class Processes(str):
+    """Which processes of a container: the name of a shell function that prints their PIDs, the main one first.
 
-    SUPERVISOR = "supervisor"  # Patroni
-    SERVER = "server"  # postmaster first, so that it starts no further child, then its children
-    CACHE = "cache"  # redis-server, or a fork such as Valkey
-    APPLICATION = "application"  # the main process first, then its children
-    MAIN = "main"  # the main process alone
-    CONTAINER = "container"  # all, but for a process 1 that only starts others
+    `finder` defines that function unless the script below has it, and may use the others there.
+    """
+
+    APPLICATION: ClassVar[Processes]  # the server on the entry's port, then its children
+    MAIN: ClassVar[Processes]  # that process alone
+    CONTAINER: ClassVar[Processes]  # all, but for a PID 1 that only starts others
+
+    finder: str
+
+    def __new__(cls, name: str, finder: str = "") -> Processes:
+        made = super().__new__(cls, name)
+        made.finder = finder
+        return made
 
 
-DATABASE_MEMBER = (Processes.SUPERVISOR, Processes.SERVER)
-SERVER_ALONE = (Processes.SERVER,)  # PostgreSQL without a supervisor, or with one as process 1
+Processes.APPLICATION, Processes.MAIN, Processes.CONTAINER = map(Processes, ("application", "main", "container"))
+
+
 PROCESS_1, NO_PROCESS, SURVIVED, FORBIDDEN = 64, 65, 66, 77  # exit codes of the scripts
 
 _FIND = """
@@ -72,24 +80,11 @@ main() {
     fi
     echo "$first"
 }
-# Patroni is found by its command line. As process 1 it has its work done by a child.
-supervisor() {
-    first=
-    for pid in $(table | awk '$3 ~ /^(patroni|python)/ {print $1}'); do
-        if ours "$pid" && tr '\\0' '\\n' <"/proc/$pid/cmdline" | grep -qE '(^|/)patroni(\\.py|/__main__\\.py)?$'; then
-            first=$pid
-            [ "$pid" -eq 1 ] || break
-        fi
-    done 2>/dev/null
-    echo "$first"
-}
 container() {
     for pid in $(table | awk '{print $1}'); do
         if [ "$pid" -ne $$ ] && ours "$pid" && ! { [ "$pid" -eq 1 ] && launcher 1; }; then echo "$pid"; fi
     done
 }
-server() { tree "$(root postgres)"; }
-cache() { tree "$(root '(redis|valkey|keydb)-server')"; }
 application() { tree "$(main)"; }
 checked() {
     for pid in $1; do
@@ -147,7 +142,7 @@ def freeze(which: Sequence[Processes], seconds: float, port: int = 0) -> list[st
         # Twice: what the main process had started before it stopped is found by the second look.
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"']
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"', 'alive "$pids"']
-    lines = [_finding(port), f"RESUME={_quoted(RESUME)}", "export RESUME"]
+    lines = [_finding(port, which), f"RESUME={_quoted(RESUME)}", "export RESUME"]
     # All targets are looked for before the first is touched.
     lines += [f'checked "$({name})" {name} >/dev/null' for name in which]
     return ["sh", "-c", "\n".join([*lines, arm, *steps])]
@@ -155,14 +150,14 @@ def freeze(which: Sequence[Processes], seconds: float, port: int = 0) -> list[st
 
 def find(which: Sequence[Processes], port: int = 0) -> list[str]:
     """Looks for the processes and touches none; ends with PROCESS_1 or NO_PROCESS where the other scripts would."""
-    return ["sh", "-c", "\n".join([_finding(port), *(f'checked "$({name})" {name}' for name in which)])]
+    return ["sh", "-c", "\n".join([_finding(port, which), *(f'checked "$({name})" {name}' for name in which)])]
 
 
 def kill(which: Sequence[Processes], port: int = 0) -> list[str]:
     """Sends SIGKILL to all the processes by one command, and waits until they have ended."""
     lines = [f'pids_{name}=$(checked "$({name})" {name})' for name in which]
     everyone = " ".join(f"$pids_{name}" for name in which)
-    return ["sh", "-c", "\n".join([_finding(port), *lines, f"set -- {everyone}", _KILL])]
+    return ["sh", "-c", "\n".join([_finding(port, which), *lines, f"set -- {everyone}", _KILL])]
 
 
 def kill_child(pid: int) -> list[str]:
@@ -185,8 +180,8 @@ def resume() -> list[str]:
     return ["sh", "-c", RESUME]
 
 
-def _finding(port: int) -> str:
-    return f"port={port:d}{_FIND}"
+def _finding(port: int, which: Sequence[Processes] = ()) -> str:
+    return "\n".join([f"port={port:d}", _FIND, *(one.finder for one in which)])
 
 
 def _quoted(text: str) -> str:

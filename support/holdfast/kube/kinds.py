@@ -59,7 +59,6 @@ _KINDS: dict[str, Kind] = {
     "deployments": Kind("apps/v1", "Deployment", "deployments"),
     "statefulsets": Kind("apps/v1", "StatefulSet", "statefulsets"),
     "daemonsets": Kind("apps/v1", "DaemonSet", "daemonsets"),
-    "clusters": Kind("postgresql.cnpg.io/v1", "Cluster", "clusters"),  # PostgreSQL under CloudNativePG
     "replicasets": Kind("apps/v1", "ReplicaSet", "replicasets"),
     "controllerrevisions": Kind("apps/v1", "ControllerRevision", "controllerrevisions"),
     "jobs": Kind("batch/v1", "Job", "jobs"),
@@ -90,6 +89,11 @@ _KINDS: dict[str, Kind] = {
     "nodemetrics": Kind("metrics.k8s.io/v1beta1", "NodeMetrics", "nodes", _CLUSTER_WIDE),
     "*": Kind("*/*", "", "*", _CLUSTER_WIDE),  # every kind of every group, as a rule of RBAC writes it
 }
+
+
+def register(kind: Kind) -> None:
+    """Makes a custom resource known by its plural."""
+    _KINDS[kind.plural] = kind
 
 
 def kind_of(word: str) -> Kind:

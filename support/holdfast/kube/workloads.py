@@ -146,3 +146,18 @@ def _explain(reason: str, message: str) -> str:
     if missing:
         return f"cannot start: key {missing['key']} missing in {missing['kind']} {missing['name']}"
     return f"cannot start: {reason} {message[:_SHORT]}".strip()
+
+
+def is_on_claim(pod: Json, container: str, directory: str) -> bool:
+    """Whether the mount that holds a directory of a container belongs to a claim."""
+    mounts = [
+        mount
+        for one in pod["spec"]["containers"]
+        if one["name"] == container
+        for mount in one.get("volumeMounts", [])
+        if f"{directory}/".startswith(f"{mount['mountPath'].rstrip('/')}/")
+    ]
+    if not mounts:
+        return False
+    nearest = max(mounts, key=lambda mount: len(mount["mountPath"]))
+    return nearest["name"] in claims_of(pod)

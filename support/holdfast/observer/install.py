@@ -21,6 +21,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound, Unreachable
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.stores import KINDS
 
 NAMESPACE = "holdfast"
 # What the strictest namespaces demand of each pod, and of each of its containers (Pod Security Standard "restricted").
@@ -67,6 +68,7 @@ class Workload:
     code: Path  # a folder of Python files, or one file
     config_map: str
     packages: Sequence[str]  # that the code needs, by their names in the package index; they go with it
+    store_file: str = ""  # a file that each kind of store may add to the code
 
     def ensure(self, cluster: Cluster, source: Source, within: float) -> Sequence[str]:
         """Installs or updates the workload if needed, and waits until it is Ready.
@@ -111,12 +113,14 @@ class Workload:
         for container in spec["containers"]:
             container["image"] = source.image or OWN_IMAGE
         spec |= source.opening()
-        files = sorted(self.code.glob("*.py")) if self.code.is_dir() else [self.code]
+        files = {file.name: file for file in (sorted(self.code.glob("*.py")) if self.code.is_dir() else [self.code])}
+        if self.store_file:
+            files |= {f"{module}.py": file for module, file in KINDS.beside(self.store_file).items()}
         config_map = {
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {"name": self.config_map, "namespace": NAMESPACE},
-            "data": {file.name: file.read_text(encoding="utf-8") for file in files},
+            "data": {name: file.read_text(encoding="utf-8") for name, file in files.items()},
             "binaryData": {"packages.zip": base64.b64encode(_packed(self.packages)).decode()},
         }
         return [*before, config_map, workload]

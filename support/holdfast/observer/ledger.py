@@ -187,7 +187,7 @@ class _Layout:
         self.names, self.struct = names, Struct(f"<{len(names) + 2}q")
 
 
-def row_of_sale(
+def row_of_item(
     text: str, ledger: str, item: str, quantity: int, facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
     """The write behind a row with a ledger ID, an item and a quantity; None if it is of another ledger."""
@@ -205,14 +205,11 @@ def row_of_table(ledger: str, client: str, seq: int, payload: str, proof: str) -
     return StoredRow(client, seq, _proven(proof, ledger, client, seq, payload))
 
 
-def row_of_cache(key: str, value: str | None, ledger: str) -> StoredRow | None:
-    """The stored write behind a key of the cache and its value; None for another ledger's key or a missing value."""
-    found = read_note(value or "")
-    parts = key.split(":")  # hf, ledger, client, number
-    if found is None or len(parts) != 4 or parts[1] != ledger or not parts[3].isdigit():
-        return None
-    here = (found.ledger, found.client, found.seq) == (ledger, parts[2], int(parts[3]))
-    return StoredRow(parts[2], int(parts[3]), found.checksum if here else f"of another key: {value}")
+def row_of_note(ledger: str, client: str, seq: int, value: str) -> StoredRow:
+    """The stored write of a key-value store, whose value is the note of the attempt that the key stands for."""
+    found = read_note(value)
+    here = found is not None and (found.ledger, found.client, found.seq) == (ledger, client, seq)
+    return StoredRow(client, seq, found.checksum if found and here else f"of another key: {value}")
 
 
 def _proven(told: str, ledger: str, client: str, seq: int, *content: str) -> str:

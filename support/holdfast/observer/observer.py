@@ -34,7 +34,13 @@ _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 # Pure Python: the image has the C library that the first one needs.
 _PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe")
 WORKLOAD = Workload(
-    "daemonsets", "observer", _HERE / "manifests/observer.yaml", _HERE / "agent", "observer-agent", _PACKAGES
+    "daemonsets",
+    "observer",
+    _HERE / "manifests/observer.yaml",
+    _HERE / "agent",
+    "observer-agent",
+    _PACKAGES,
+    "probe.py",
 )
 
 

@@ -7,7 +7,6 @@ from dataclasses import asdict, dataclass, field
 from typing import Any, Protocol
 
 Spec = dict[str, Any]
-_LEFT_S = 3.0  # seconds to remove what was left: the janitor, who asks for it, waits for five
 
 
 class ProbeSpec(Protocol):
@@ -65,12 +64,6 @@ class HttpProbe:
         }
 
 
-def read_probe(name: str, rate: float, base: str, item: str, headers: Mapping[str, str]) -> HttpProbe:
-    """Reads one item of a shop: ok with 200 and the right item."""
-    url = f"{base.rstrip('/')}/api/inventory/items/{item}/"
-    return HttpProbe(name, rate, [url], headers, expect_fields={"id": item})
-
-
 @dataclass(frozen=True, slots=True)
 class Sign:
     """What an answer looks like that means something: a status between two, and what its JSON says at one place."""
@@ -115,48 +108,18 @@ class WriteProbe:
 
 
 @dataclass(frozen=True, slots=True)
-class DirectProbe:
-    """Writes rows into a table of the suite's own, on a new connection each time or on one that is kept."""
+class StoreProbe:
+    """A store's writer: PROBE of the module `probe.py` beside its `kind.py`, which gets `settings` in its spec."""
 
+    module: str
     name: str
     rate: float
-    host: str  # the leader Service, or the address of one member
-    user: str
-    password: str = field(repr=False)
-    database: str = ""
-    ledger: str = ""
-    table: str = "holdfast.ledger"
-    kept: bool = False
-    port: int = 5432
-    connect_s: float = 1.0  # seconds until connected
-    statement_s: float = 2.0  # seconds until confirmed
+    ledger: str
+    settings: Mapping[str, Any] = field(repr=False)  # passwords are in here
 
     def spec(self) -> Spec:
         """The agent's form of it."""
-        return {"kind": "direct", **{name: getattr(self, name) for name in self.__slots__}}
-
-    def asking(self, statement: str) -> Spec:
-        """The agent's form of one statement in the same place, under the same account."""
-        where = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database")}
-        return {"kind": "sql", **where, "statement": statement, "within": _LEFT_S}
-
-
-@dataclass(frozen=True, slots=True)
-class CacheProbe:
-    """Writes keys `hf:<ledger>:<name>:<seq>` to the master that a watcher names, each to be copied once."""
-
-    name: str
-    rate: float
-    watchers: Sequence[str]  # host:port
-    master: str
-    password: str = field(repr=False)
-    ledger: str = ""
-    watcher_password: str = field(default="", repr=False)
-    within: float = 3.0  # seconds of one attempt
-
-    def spec(self) -> Spec:
-        """The agent's form of it."""
-        return {"kind": "cache", **{name: getattr(self, name) for name in self.__slots__}}
+        return {"kind": self.module, "name": self.name, "rate": self.rate, "ledger": self.ledger, **self.settings}
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any, TypeVar
 
 from holdfast.kube import Cluster, Json, NotFound
-from holdfast.profiles.model import Postgres, Profile, Redis, Workload
+from holdfast.profiles.model import Profile, Workload
+from holdfast.profiles.stores import KINDS, StoreSection
 
 Entry = TypeVar("Entry", bound=Workload)
 
@@ -19,18 +20,16 @@ def completed(profile: Profile, cluster: Cluster) -> Profile:
     place = profile.cluster.namespace
     groups: dict[str, Any] = {
         group: {name: _complete(entry, cluster, place) for name, entry in getattr(profile, group).items()}
-        for group in ("workloads", "postgres", "redis")
+        for group in ("workloads", *KINDS)
     }
     return profile.model_copy(update=groups)
 
 
 def _complete(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
-    changes: dict[str, Any] = {}
-    if isinstance(entry, Redis) and entry.sentinel:
-        changes["sentinel"] = _complete(entry.sentinel, cluster, namespace)
-    if isinstance(entry, Postgres) and entry.cnpg:
-        selector = f"cnpg.io/cluster={entry.name},cnpg.io/podRole=instance"
-        changes = {"selector": entry.selector or selector, "container": entry.container or "postgres"}
+    nested = {key: getattr(entry, key) for key in entry.companion_keys} if isinstance(entry, StoreSection) else {}
+    changes: dict[str, Any] = {key: _complete(one, cluster, namespace) for key, one in nested.items() if one}
+    if made := entry.operated:
+        changes |= {"selector": entry.selector or made.selector, "container": entry.container or made.container}
     elif not (entry.selector and entry.container):
         try:
             spec = cluster.get(f"{entry.kind.lower()}s", entry.name, namespace)["spec"]

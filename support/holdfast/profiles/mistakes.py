@@ -9,6 +9,8 @@ from typing import Any, Union, get_args, get_origin
 
 from pydantic import BaseModel, ValidationError
 
+from holdfast.profiles.section import section_of
+
 Place = tuple[int | str, ...]  # keys and names from the top of the file
 
 MOST_TOLD = 50  # mistakes of one file: nobody reads more, and each takes time to explain
@@ -111,6 +113,4 @@ def _section_at(model: type[BaseModel], path: Sequence[int | str]) -> type[BaseM
 
 def _model_in(annotation: Any) -> type[BaseModel] | None:
     """The model that a field holds, also inside of dict, list and optional."""
-    if isinstance(annotation, type) and issubclass(annotation, BaseModel):
-        return annotation
-    return next((found for found in map(_model_in, get_args(annotation)) if found), None)
+    return section_of(annotation) or next(filter(None, map(_model_in, get_args(annotation))), None)

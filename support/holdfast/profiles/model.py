@@ -6,14 +6,16 @@ The sentence below a key is what a user is told who has left it out or misspelt 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Annotated, Any, ClassVar
+from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import Field
+from pydantic import Field, create_model
 
 from holdfast.profiles.differences import Allow, ChangedLimit, KnownDefect, Lacks
 from holdfast.profiles.observer import Source
+from holdfast.profiles.section import Plugged
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
-from holdfast.profiles.values import Name, NameOrEmpty, Namespace, SecretKey, SecretKeyOrEmpty
+from holdfast.profiles.stores import CACHE, DATABASE, KINDS, StoreSection
+from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web as Web
 from holdfast.profiles.workload import Autoscaler as Autoscaler
 from holdfast.profiles.workload import Volume as Volume
@@ -59,116 +61,6 @@ class Account(Section):
     """the database to open"""
 
 
-class DatabaseAccount(Account):
-    """The account of the suite's own: it may read how the members follow each other, and write to a table."""
-
-    table_schema: str = Field("", pattern=r"^([a-z_][a-z0-9_]*)?$")
-    """a schema that has the table `ledger` already; empty: the suite makes one in `holdfast`, and removes it again"""
-
-
-class CloudNativePG(Section):
-    """An operator that makes the members itself, without a workload, and fails them over."""
-
-    cluster: Name
-    """the name of its object of the kind Cluster"""
-
-    # How it labels them.
-    role_label: ClassVar[str] = "cnpg.io/instanceRole"
-    leader: ClassVar[str] = "primary"
-    follower: ClassVar[str] = "replica"
-
-
-class Patroni(Section):
-    """What fails the database over."""
-
-    scope: str = Field("", pattern=r"^(\w[\w.-]*)?$")
-    """the name of the cluster in Patroni's own records; empty: that of the StatefulSet"""
-    port: int = Field(8008, ge=0, le=65535)
-    """the port of Patroni's API"""
-    role_label: str = "role"
-    """the label that tells an instance's role"""
-    leader: str = "primary"
-    """the value of that label at the leader; Patroni before version 4 says master"""
-    follower: str = "replica"
-    """the value of that label at the others"""
-
-
-Roles = Patroni | CloudNativePG
-
-
-class Backup(Section):
-    """Who makes backups of a database, and how fresh the latest was agreed to be."""
-
-    cronjob: Name
-    """the CronJob that makes them"""
-    at_most_hours: float = Field(25, gt=0)
-    """how old the latest good one may be"""
-
-
-class Postgres(Workload):
-    """A PostgreSQL: `service` leads to whoever takes writes."""
-
-    cnpg: CloudNativePG | None = None
-    """the operator that runs it, in the place of a workload"""
-    port: int = Field(5432, ge=0, le=65535)
-    """the port of every member"""
-    followers: NameOrEmpty = ""
-    """the Service that leads to the members that follow"""
-    account: DatabaseAccount
-    """the account that the suite uses there"""
-    patroni: Patroni | None = None
-    """what fails it over; without it, or `cnpg`, nothing takes over, and nothing of it is promised"""
-    backup: Backup | None = None
-    """who makes backups; without it none is promised"""
-    tables: dict[str, str] = {}
-    """a table that must be there -> the table without which none of its rows may be there; empty: it stands alone"""
-
-    @property
-    def services(self) -> Mapping[str, frozenset[int]]:
-        """The Services for writes and for reads; the first has its usual name unless the profile says another."""
-        writes = super().services or {f"{self.name}-rw" if self.cnpg else self.name: frozenset({self.port})}
-        return {**writes, **({self.followers: frozenset({self.port})} if self.followers else {})}
-
-    @property
-    def failover(self) -> Roles | None:
-        """Who fails it over, as its members are labelled by that one; None when nobody does."""
-        return self.patroni or self.cnpg
-
-    @property
-    def name(self) -> str:
-        """The name of the workload, or of the operator's object."""
-        return self.cnpg.cluster if self.cnpg else super().name
-
-    @property
-    def kind(self) -> str:
-        """The kind of the workload, or of the operator's object."""
-        return "Cluster" if self.cnpg else super().kind
-
-
-class Sentinel(Workload):
-    """Who watches a Redis and names its master."""
-
-    port: int = Field(26379, ge=0, le=65535)
-    """the port of every Sentinel"""
-    master: str = "mymaster"
-    """the name by which the Sentinels know the master"""
-    quorum: int = Field(0, ge=0)
-    """how many of them were agreed to be needed to call the master lost; 0: as many as they are set to"""
-    password: SecretKeyOrEmpty = ""
-    """<secret>/<key> of the password of the Sentinels; empty: they want none"""
-
-
-class Redis(Workload):
-    """A Redis."""
-
-    port: int = Field(6379, ge=0, le=65535)
-    """the port of every server"""
-    password: SecretKeyOrEmpty = ""
-    """<secret>/<key> of its password; empty: it wants none"""
-    sentinel: Sentinel | None = None
-    """who watches it; without it nothing takes over, and nothing of it is promised"""
-
-
 class FaultProxy(Section):
     """HAProxy between services, which delays, loses or refuses their calls when it is told to."""
 
@@ -209,21 +101,28 @@ class Configuration(Section):
     """Secret -> key -> the names of the workloads that must use it"""
 
 
-class Profile(Section):
+def _store_key(key: str) -> Any:
+    section = Plugged.of(lambda: KINDS[key].section)
+    return dict[str, section], Field({}, description=f"each {key} store by its name")  # type: ignore[valid-type]
+
+
+if TYPE_CHECKING:
+    _Stores = Section
+else:
+    _Stores = create_model("Stores", __base__=Section, **{key: _store_key(key) for key in KINDS})
+
+
+class Profile(_Stores):
     """One platform under test."""
 
     promises: list[str] = Field(min_length=1)
-    """the folders below features/ that this platform must keep, such as [postgres]"""
+    """the folders below features/ that this platform must keep, such as [web]"""
     cluster: Cluster
     """where the system lives"""
     variables: dict[str, str] = {}
     """environment variable -> its default; with this key, `${NAME}` in a value stands for that variable"""
     workloads: dict[str, Workload] = {}
     """what runs there, by the name that the features use"""
-    postgres: dict[str, Postgres] = {}
-    """each PostgreSQL by its name"""
-    redis: dict[str, Redis] = {}
-    """each Redis by its name"""
     web: dict[str, Web] = {}
     """each website by its name"""
     fault_proxy: FaultProxy | None = None
@@ -252,10 +151,28 @@ class Profile(Section):
     """what only one system's promises need"""
 
     @property
+    def stores(self) -> Mapping[str, StoreSection]:
+        """Every database and cache by its name, of whatever kind."""
+        return {name: entry for key in KINDS for name, entry in getattr(self, key).items()}
+
+    @property
     def entries(self) -> Mapping[str, Workload]:
-        """Everything that has instances, by its name; the Sentinels of a Redis are its watchers."""
-        watchers = {f"{name} watcher": one.sentinel for name, one in self.redis.items() if one.sentinel}
-        return {**self.workloads, **self.postgres, **self.redis, **watchers}
+        """Everything that has pods, by its name."""
+        stores = self.stores
+        companions = {word: one for name, store in stores.items() for word, one in store.companions(name).items()}
+        return {**self.workloads, **stores, **companions}
+
+    def kind_of(self, name: str) -> str:
+        """The section that has the store of this name, or the store to which it is a companion; else empty."""
+        stores = ((key, *one) for key in KINDS for one in getattr(self, key).items())
+        return next((key for key, own, entry in stores if name == own or name in entry.companions(own)), "")
+
+    def section(self, word: str) -> Mapping[str, Any]:
+        """The entries under a key, or all stores that features call by this noun."""
+        if word in (DATABASE, CACHE):
+            return {name: entry for name, entry in self.stores.items() if entry.noun == word}
+        found: Mapping[str, Any] = getattr(self, word)
+        return found
 
     def entry(self, name: str) -> Workload:
         """An entry by its name; ValueError with the known names otherwise."""
@@ -289,9 +206,9 @@ class Profile(Section):
         if reason := str(getattr(self.lacks, need, "")):
             return f"not possible here: {reason}"
         section, _, part = need.partition(".")
-        if section not in ("workloads", "postgres", "redis", "web", "fault_proxy", "traces", "own"):
+        if section not in ("workloads", *KINDS, DATABASE, "web", "fault_proxy", "traces", "own"):
             return ""
-        found: Any = getattr(self, section)
+        found: Any = self.section(section)
         if section == "own":
             there = bool(found.get(part))
         elif isinstance(found, dict):

@@ -10,26 +10,32 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 from typing import Any
 
-# Folders of features that are named like a section of the profile: they are promised of each entry of that section.
-GENERAL = ("postgres", "redis", "web")
+from holdfast.profiles.stores import DATABASE, KINDS
+
+# Folders of features that are promised of each entry of a section, or of each store that features call so.
+GENERAL = (*KINDS, DATABASE, "web")
 
 _MOST_COMPARED = 1000  # names among which a similar one is looked for: each takes some microseconds per mistake
 
 
 def mistakes_in_names(body: Any) -> Iterator[str]:
     """One sentence for each name that stands twice, and for each that leads nowhere."""
-    places = [(name, (kind, name)) for kind in ("workloads", "postgres", "redis") for name in words_at(body, kind)]
-    watched = [name for name in words_at(body, "redis") if words_at(body, "redis", name, "sentinel")]
-    entries = dict[str, tuple[str, ...]](places) | {f"{name} watcher": ("redis", name, "sentinel") for name in watched}
+    places = [(name, (kind, name)) for kind in ("workloads", *KINDS) for name in words_at(body, kind)]
+    entries = dict[str, tuple[str, ...]](places)
+    for name, place in places:
+        keys = KINDS[place[0]].section.companion_keys if place[0] in KINDS else {}
+        entries |= {f"{name} {word}": (*place, key) for key, word in keys.items() if words_at(body, *place, key)}
     named = [*(name for name, _ in places), *words_at(body, "web")]
     yield from (f"{name} is the name of two entries." for name, times in Counter(named).items() if times > 1)
-    for place in entries.values():
-        yield from unknown(body, (*place, "reaches"), entries)
+    for path in entries.values():
+        yield from unknown(body, (*path, "reaches"), entries)
     for site in words_at(body, "web"):
         yield from unknown(body, ("web", site, "workloads"), entries)
     yield from unknown(body, ("fault_proxy", "routes"), entries)
     for kind in words_at(body, "promises"):
-        if kind in GENERAL and not body.get(kind):
+        if kind == DATABASE and not any(body.get(key) and KINDS[key].section.noun == kind for key in KINDS):
+            yield "promises names database, but the profile has none."
+        elif kind in (*KINDS, "web") and not body.get(kind):
             yield f"promises names {kind}, but the profile has no section {kind}."
 
 

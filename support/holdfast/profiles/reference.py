@@ -16,6 +16,7 @@ from pydantic.fields import FieldInfo
 
 from holdfast.profiles.model import Profile, Section, Workload
 from holdfast.profiles.own import own_sections
+from holdfast.profiles.section import section_of
 
 README = Path(__file__).parents[2] / "docs" / "profiles.md"
 MARK = "<!-- Everything below is made by `python -m holdfast.profiles.reference`. -->\n"
@@ -49,7 +50,7 @@ def _sections() -> dict[str, type[BaseModel]]:
 def _section_in(annotation: Any) -> type[BaseModel] | None:
     """The section that a key holds, alone or by names; None for a value, also where a section may stand instead."""
     if isinstance(annotation, type):
-        return annotation if issubclass(annotation, BaseModel) else None
+        return section_of(annotation)
     forms = [one for one in get_args(annotation) if one is not NoneType]
     if get_origin(annotation) is dict:
         return _section_in(forms[-1])

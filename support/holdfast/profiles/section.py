@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Any, get_args
+from collections.abc import Callable
+from typing import Any, ClassVar, get_args
 
 from pydantic import BaseModel, ConfigDict, ValidationInfo, field_validator
+from pydantic_core import core_schema
 
 
 class Section(BaseModel):
@@ -32,3 +34,25 @@ class Section(BaseModel):
 
 def _values(given: Any) -> list[Any]:
     return list(given.values()) if isinstance(given, dict) else given if isinstance(given, list) else [given]
+
+
+class Plugged:
+    """Stands in a model for the section of a plugin, which is loaded only when a profile has that key."""
+
+    section: ClassVar[Callable[[], type[Section]]]
+
+    @classmethod
+    def of(cls, section: Callable[[], type[Section]]) -> Any:
+        """The annotation for such a key."""
+        return type("Plugged", (cls,), {"section": staticmethod(section)})
+
+    @classmethod
+    def __get_pydantic_core_schema__(cls, *_: object) -> core_schema.CoreSchema:
+        return core_schema.no_info_plain_validator_function(lambda given: cls.section().model_validate(given))
+
+
+def section_of(annotation: Any) -> type[BaseModel] | None:
+    """The section that an annotation is, or stands for."""
+    if isinstance(annotation, type) and issubclass(annotation, Plugged):
+        return annotation.section()
+    return annotation if isinstance(annotation, type) and issubclass(annotation, BaseModel) else None

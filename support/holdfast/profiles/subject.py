@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 from holdfast.profiles.model import Profile
-
-# What general features call the entry of a section that they speak of.
-CALLED = {"postgres": "database", "redis": "cache"}
+from holdfast.profiles.stores import KINDS
 
 
 def about(profile: Profile, entry: str) -> Profile:
@@ -13,9 +11,7 @@ def about(profile: Profile, entry: str) -> Profile:
 
     A website is the only one then, and keeps its name and everything around it: somebody has to serve it.
     """
-    for section, word in CALLED.items():
-        found = getattr(profile, section)
-        if entry in found:
-            alone = {"workloads": {}, "postgres": {}, "redis": {}, "web": {}, section: {word: found[entry]}}
-            return profile.model_copy(update=alone)
+    if store := profile.stores.get(entry):
+        nothing: dict[str, object] = {key: {} for key in ("workloads", *KINDS, "web")}
+        return profile.model_copy(update=nothing | {profile.kind_of(entry): {store.noun: store}})
     return profile.model_copy(update={"web": {entry: profile.web[entry]}}) if entry in profile.web else profile

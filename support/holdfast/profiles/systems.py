@@ -12,8 +12,8 @@ from holdfast.base.plugins import Plugins
 from holdfast.profiles.model import Section
 
 if TYPE_CHECKING:
-    from holdfast.checks.victims import Victim
     from holdfast.scenario.installation import Installation
+    from holdfast.scenario.victim import Victim
     from holdfast.scenario.world import World
 
 T = TypeVar("T")

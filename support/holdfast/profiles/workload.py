@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass
 
 from pydantic import Field, field_validator, model_validator
 
@@ -55,6 +56,16 @@ class AtLeast(Section):
     """the smallest number"""
 
 
+@dataclass(frozen=True, slots=True)
+class Operated:
+    """A custom resource that owns pods. Its kind must be registered in `holdfast.kube.kinds`."""
+
+    kind: str
+    name: str
+    selector: str
+    container: str
+
+
 class Workload(Section):
     """Instances of one kind. Selector and container are those of the workload itself unless they are named here."""
 
@@ -103,18 +114,25 @@ class Workload(Section):
 
     @model_validator(mode="after")
     def _can_be_found(self) -> Workload:
-        if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, getattr(self, "cnpg", None)))) != 1:
+        if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.operated))) != 1:
             raise ValueError("name one of deployment, statefulset, daemonset")
         return self
 
     @property
+    def operated(self) -> Operated | None:
+        """The custom resource whose operator makes the pods, in the place of a workload."""
+        return None
+
+    @property
     def name(self) -> str:
         """The name of the workload in the cluster."""
-        return self.deployment or self.statefulset or self.daemonset
+        return self.operated.name if self.operated else self.deployment or self.statefulset or self.daemonset
 
     @property
     def kind(self) -> str:
         """The kind of the workload."""
+        if self.operated:
+            return self.operated.kind
         return "Deployment" if self.deployment else "StatefulSet" if self.statefulset else "DaemonSet"
 
     @property

@@ -11,15 +11,16 @@ from typing import Any
 
 from behave.step_registry import StepRegistry, registry
 
-from holdfast.checks.victims import Victim
 from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
 from holdfast.profiles.promised import whole_words
-from holdfast.profiles.subject import CALLED, about
+from holdfast.profiles.stores import CACHE, DATABASE, KINDS
+from holdfast.profiles.subject import about
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.subjects import runs_for
 from holdfast.runner.vocabulary import Scope
+from holdfast.scenario.victim import Victim
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
@@ -52,7 +53,8 @@ class _Subject:
         """The kind of store or the website that a general step names, if the profile has none of those named."""
         if not (profile := self.profile):
             return ""
-        has = {noun: getattr(profile, section) or noun in profile.entries for section, noun in CALLED.items()}
+        has: dict[str, object]
+        has = {noun: profile.section(noun) or noun in profile.entries for noun in (DATABASE, CACHE)}
         has |= dict.fromkeys(("website", "application"), profile.web or profile.workloads)
         named = [noun for noun in has if whole_words([noun]).search(sentence)]
         missing = [noun for noun in named if not has[noun]]
@@ -73,7 +75,7 @@ def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
     for name, profile in profiles.items():
         title = f"the profile {Path(name).name}"
         if folder in GENERAL:
-            found += [_Subject(f"{entry} of {title}", (), about(profile, entry)) for entry in getattr(profile, folder)]
+            found += [_Subject(f"{entry} of {title}", (), about(profile, entry)) for entry in profile.section(folder)]
         else:
             found.append(_Subject(title, [one.name for one in systems_in(profile.promises)], profile))
     systems = [folder] if folder in SYSTEMS else () if folder in GENERAL else None
@@ -86,6 +88,7 @@ class _Check:
     def __init__(self, scope: Scope) -> None:
         self._words = vocabulary.words_by_owner(scope)
         self._systems = [one.name for one in scope.systems]
+        self._kinds = {file.resolve(): key for key in scope.kinds for file in vocabulary.kind_step_files(key)}
 
     def lines(self, step: Any, definition: Any, subjects: Sequence[_Subject]) -> Iterator[str]:
         """One for each subject that the step does not fit."""
@@ -99,6 +102,9 @@ class _Check:
         remedy = f"`holdfast steps {next(iter(subject.systems or owners or ()), 'WORD')}` lists what fits."
         if owners and not (possible := [name for name in possible if name in owners]):
             return f"is a step of {' and '.join(owners)}, not of {subject.title}. {remedy}"
+        key = self._kinds.get(Path(definition.location.filename).resolve())
+        if key and subject.profile and not subject.profile.section(key):
+            return f"is a step of {KINDS[key].title}, which {subject.title} does not have. {_parts(subject)}"
         is_general = owners == []
         vocabulary.prefer(systems_in(possible))
         arguments = definition.match(step.name).arguments or ()

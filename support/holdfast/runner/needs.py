@@ -14,13 +14,14 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults import volumes
 from holdfast.faults.processes import Place, unstoppable
-from holdfast.faults.scripts import DATABASE_MEMBER, SERVER_ALONE, Processes
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.workloads import instances, is_ready, is_reserved, takes_pods
 from holdfast.profiles import Profile
-from holdfast.profiles.model import Postgres, Workload
+from holdfast.profiles.model import Workload
+from holdfast.profiles.stores import DATABASE
 from holdfast.runner import netpol_preflight
 from holdfast.runner.tags import Tag
+from holdfast.scenario.installation import component_of
 
 
 def skip_if_told(scenario: Any, step: Any) -> None:
@@ -110,17 +111,19 @@ class Needs:
 
     def _sized_volumes(self) -> str:
         """Where nobody can be asked, nothing is lacking: the fault itself refuses a volume without a size."""
-        part = next((one for one in self._profile.postgres.values() if one.volume), None)
+        part = next((one for one in self._profile.section(DATABASE).values() if one.volume), None)
         place = self._member_of(part)
         return volumes.lacking(self._cluster, place, part.volume.path) if part and part.volume and place else ""
 
     def _freezing(self) -> str:
         """Of whatever serves the website last, else of the database: a cache can be told to let everybody wait."""
-        part = next(iter([*self._serving[-1:], *self._profile.postgres.values()]), None)
-        database = DATABASE_MEMBER if isinstance(part, Postgres) and part.patroni else SERVER_ALONE
-        which = database if isinstance(part, Postgres) else (Processes.APPLICATION,)
-        place = self._member_of(part)
-        return self._profile.lacking("exec") or (unstoppable(self._cluster, place, which) if place else "")
+        profile = self._profile
+        serving = [name for site in profile.web.values() for name in site.workloads]
+        name = next(iter([*serving[-1:], *profile.section(DATABASE)]), "")
+        place = self._member_of(profile.entries.get(name))
+        if (told := profile.lacking("exec")) or place is None:
+            return told
+        return unstoppable(self._cluster, place, component_of(profile, name).processes_of(profile.entry(name)))
 
     def _member_of(self, part: Workload | None) -> Place | None:
         """A ready instance, None when there is none."""

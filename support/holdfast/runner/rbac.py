@@ -69,10 +69,11 @@ def without_means(profile: Profile, *, machines: bool) -> list[str]:
 def rights_of(profile: Profile, chosen: Iterable[str]) -> list[Permission]:
     """Each right of these uses, once."""
     places = _places(profile)
+    of_stores = [rules for store in profile.stores.values() for rules in store.rbac()]
     found = (
         _right(verb, kind, places[place])
         for use in chosen
-        for place, rules in _table()[use].items()
+        for place, rules in (*_table()[use].items(), *(("system", one.get(use, {})) for one in of_stores))
         if place in places
         for verbs, kinds in rules.items()
         for verb in verbs.split()
@@ -130,8 +131,6 @@ def _places(profile: Profile) -> dict[str, str | None]:
     home = profile.cluster.namespace
     places: dict[str, str | None] = {"cluster": None, "system": home, "own": NAMESPACE}
     places |= {section: home for section in ("web", "quota") if getattr(profile, section)}
-    databases = profile.postgres.values()
-    places |= {key: home for key in ("backup", "cnpg") if any(getattr(one, key) for one in databases)}
     places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
     places |= {"web_anywhere": None} if profile.web else {}
     places |= {"clusters": None} if profile.own.get("clusters") else {}

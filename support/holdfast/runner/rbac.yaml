@@ -1,9 +1,10 @@
 # What the suite asks of a cluster: `holdfast rights` prints it as roles, a run asks for it before it
 # begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
 # Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's;
-# `web`, `quota`, `backup` and `cnpg` are `system` again, for a profile that has such a section; `pull_secret` and
+# `web` and `quota` are `system` again, for a profile that has such a section; `pull_secret` and
 # `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `web_anywhere` and `clusters` are
 # `cluster` again, for a website and for a system that is given namespaces as its clusters.
+# A store adds what it needs itself: `rbac()` of its section.
 
 look:  # every run: read the system, ask it from inside, bring the observer
   cluster:
@@ -20,10 +21,6 @@ look:  # every run: read the system, ask it from inside, bring the observer
   quota:
     list: [resourcequotas, limitranges]
     create delete: [pods]  # an instance that is never run, to see what the quota refuses
-  backup:
-    get: [cronjobs]
-  cnpg:
-    get: [clusters]
   entrance:
     list: [pods]
   own:
@@ -48,8 +45,6 @@ faults:  # scenarios tagged @disruptive or @destructive
     create: [pods/eviction]
     delete: [pods, replicasets]  # the version of a release that could not start
     list create patch: [roles, rolebindings]  # of the janitor, who mends here
-  cnpg:
-    patch: [clusters/status]  # to ask for another leader
   own:
     get list create patch delete: [configmaps, leases]  # intents and signs of life
     get create patch: [deployments, serviceaccounts, roles, rolebindings]  # the janitor

@@ -77,7 +77,7 @@ def _subjects(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
         found = [
             Subject(name, entry, f"{entry} of {titles[name]}", named=True)
             for name, profile in promising.items()
-            for entry in getattr(profile, folder)
+            for entry in profile.section(folder)
         ]
     who = "names an entry for it" if promising else "promises it"
     return found or [Subject(missing=f"{folder} is not delivered: no profile of this run {who}")]

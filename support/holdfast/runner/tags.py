@@ -10,7 +10,7 @@ import difflib
 import re
 import sys
 import tomllib
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from datetime import date
 from functools import cache
@@ -27,8 +27,9 @@ from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.releases import table
 from holdfast.profiles.differences import Lacks
-from holdfast.profiles.model import Postgres, Profile, Redis, Section
+from holdfast.profiles.model import Profile
 from holdfast.profiles.own import own_sections
+from holdfast.profiles.stores import KINDS
 
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
 _ALLURE = (
@@ -62,16 +63,15 @@ _PLATFORM_NEEDS = {
     "needs.sized_volumes": "volumes that are as large as their claims, not as the disk of their machine",
     "needs.freezing": "a database or a website whose processes can be stopped from inside their container",
     "needs.growth": "a website that an autoscaler sizes",
-    "needs.postgres.failover": "a database that somebody fails over",
+    "needs.database.failover": "a database that fails over by itself",
+    "needs.database.switchover": "a database whose primary can be asked to hand over",
     "needs.web.write": "a website of which the profile says how customers have something confirmed",
     "needs.web.https_address": "a website whose url begins with https://",
     "needs.cluster_for_itself": "nobody else on the cluster",
 }
 
 
-_SECTIONS = ("workloads", "postgres", "redis", "web", "fault_proxy", "traces")
-# What an entry may have or not, with the section that it belongs to.
-_PARTS: Mapping[str, type[Section]] = {"patroni": Postgres, "backup": Postgres, "sentinel": Redis}
+_SECTIONS = ("workloads", *KINDS, "web", "fault_proxy", "traces")
 
 
 def _profile_needs() -> dict[str, str]:
@@ -81,10 +81,6 @@ def _profile_needs() -> dict[str, str]:
         for name, field in Lacks.model_fields.items()
     }
     there = {f"needs.{name}": str(Profile.model_fields[name].description) for name in _SECTIONS}
-    there |= {
-        f"needs.{section.__name__.lower()}.{name}": str(section.model_fields[name].description)
-        for name, section in _PARTS.items()
-    }
     return allowed | there
 
 
@@ -97,6 +93,11 @@ def needs_of_systems() -> list[Tag]:
         for name, field in model.model_fields.items()
         if field.annotation is bool or field.default is None
     ]
+
+
+def needs_of_kind(key: str) -> list[Tag]:
+    """The tags for what a store of this kind may have. Not in REGISTRY, because this imports the kind."""
+    return [Tag(f"needs.{key}.{name}", "needs", meaning) for name, meaning in KINDS[key].needs.items()]
 
 
 def own_tags(project: Path) -> list[Tag]:
@@ -136,7 +137,8 @@ def find(word: str) -> Tag | None:
     word = table("tags").get(word, word)
     if word in promises():
         return Tag(word, "trace", promises()[word].title)
-    known = needs_of_systems() if word.startswith("needs.own.") else REGISTRY
+    key = word.split(".")[1] if word.startswith("needs.") and word.count(".") == 2 else ""
+    known = needs_of_systems() if key == "own" else needs_of_kind(key) if key in KINDS else REGISTRY
     return next((tag for tag in known if tag.covers(word)), None)
 
 
@@ -171,7 +173,8 @@ def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()
     for word in words:
         if find(word) or word in also:
             continue
-        known = [*(tag.name for tag in (*REGISTRY, *needs_of_systems())), *promises(), *also]
+        of_kinds = [tag for key in KINDS for tag in needs_of_kind(key)]
+        known = [*(tag.name for tag in (*REGISTRY, *needs_of_systems(), *of_kinds)), *promises(), *also]
         close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
         remedy = f"Did you mean @{close[0]}? " if close else ""
         own = f'To keep it, declare it in pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'

@@ -20,19 +20,18 @@ from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.calls import call_counts, proxy_faults
 from holdfast.checks import inspections, network_policies, nodes, served
 from holdfast.checks.completeness import WEBSITE, WHOLE_SYSTEM
-from holdfast.checks.victims import Victim, general
+from holdfast.checks.victims import general
 from holdfast.clients import jwt
 from holdfast.configuration import secrecy, uses
 from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
-from holdfast.profiles.subject import CALLED
+from holdfast.profiles.stores import CACHE, DATABASE, KINDS
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.quota import quota
 from holdfast.report.labels import system_of
 from holdfast.scenario import incident, refusals
-from holdfast.stores import single_roles
-from holdfast.stores import writers as stores
-from holdfast.stores.postgres import failover, ledger
-from holdfast.stores.redis import durability, writer
+from holdfast.scenario.victim import Victim, merged
+from holdfast.stores import failover
+from holdfast.stores import words as store_words
 from holdfast.web import visitors
 from holdfast.workloads import rollout
 
@@ -80,6 +79,12 @@ class Scope:
     profiles: Sequence[Profile]
     systems: Sequence[System]
     stores: Iterable[str] = ()  # names of stores beyond those of the profiles
+    folders: Iterable[str] = ()  # of features; one may be named like a kind of store
+
+    @property
+    def kinds(self) -> list[str]:
+        """The kinds of stores in play."""
+        return [key for key in KINDS if key in self.folders or any(one.section(key) for one in self.profiles)]
 
 
 @dataclass(slots=True)
@@ -107,21 +112,22 @@ def readable(names: Iterable[str]) -> dict[str, Profile]:
 
 def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
     """What these folders of features and these profiles name, with the shipped profile of each such system."""
-    profiles = readable(chosen).values()
+    profiles, folders = readable(chosen).values(), list(folders)
     systems = systems_in([*(folder for profile in profiles for folder in profile.promises), *folders])
     shipped = readable(one.name for one in systems if one.name in known_profiles())
-    return Scope([*shipped.values(), *profiles], systems, CALLED.values())
+    return Scope([*shipped.values(), *profiles], systems, (DATABASE, CACHE), folders)
 
 
 def _named(system: str = "") -> Scope:
     """That of one system; for any other name, everything that is installed or chosen."""
-    return scope_of([system]) if system in SYSTEMS else scope_of(SYSTEMS, profile_names())
+    return scope_of([system]) if system in SYSTEMS else scope_of([*SYSTEMS, *KINDS], profile_names())
 
 
 def _of_all(scope: Scope) -> Words:
     """The words that belong to no system."""
     named = _parts(scope)
-    return {
+    of_stores = [*map(store_words.words, (DATABASE, CACHE)), *(KINDS[key].words for key in scope.kinds)]
+    others: Words = {
         "Part": named,
         "Complete": [*named, WHOLE_SYSTEM, WEBSITE],
         "Doing": list(visitors.DOING),
@@ -136,15 +142,8 @@ def _of_all(scope: Scope) -> Words:
         "Targets": network_policies.TARGETS,
         "Load": nodes.LOADS,
         **_of_victims(_general_victims(scope)),
-        "Role": list(single_roles.ROLES),
         "Moment": list(failover.MOMENTS),
         "Times": call_counts.TIMES,
-        "Store": list(stores.WRITERS),
-        "Keepsake": {
-            writer.CONFIRMED: writer.confirmed_data,
-            ledger.CONFIRMED: ledger.confirmed_data,
-            "value": durability.kept_value,
-        },
         "Reason": list(refusals.OF_THE_PLATFORM),
         "Credentials": list(jwt.FORGERIES),
         # General steps that only systems have words for.
@@ -157,6 +156,7 @@ def _of_all(scope: Scope) -> Words:
         "Readable": secrecy.PLACES,
         "Demand": quota.demands(),
     }
+    return _merged(others, *of_stores)
 
 
 def _of_victims(victims: Sequence[Victim]) -> Words:
@@ -202,7 +202,7 @@ def _parts(scope: Scope) -> dict[str, str]:
 
 def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
     """The primary of each store."""
-    stores = {*scope.stores, *(name for profile in scope.profiles for name in (*profile.postgres, *profile.redis))}
+    stores = {*scope.stores, *(name for profile in scope.profiles for name in profile.stores)}
     return {f"the leader of the {name}": inspections.leader_of(name) for name in stores}
 
 
@@ -217,7 +217,9 @@ def _victims(scope: Scope) -> list[Victim]:
 
 def _general_victims(scope: Scope) -> list[Victim]:
     called = {name for one in scope.profiles if one.fault_proxy for name in one.fault_proxy.routes}
-    return [*general(_parts(scope)), *proxy_faults.victims(sorted(called))]
+    of_nouns = [one for noun in (DATABASE, CACHE) for one in store_words.victims(noun)]
+    of_kinds = [one for key in scope.kinds for one in KINDS[key].victims]
+    return [*merged([*of_nouns, *general(_parts(scope)), *of_kinds]), *proxy_faults.victims(sorted(called))]
 
 
 def prefer(systems: Iterable[System]) -> None:
@@ -259,18 +261,26 @@ def owners_of(file: str) -> list[str] | None:
     return _STATE.files.get(Path(file).resolve())
 
 
-def _step_files(systems: Sequence[System]) -> dict[Path, list[str]]:
-    """File -> the systems that name it. One that none names is loaded unless it imports an example not in play."""
-    folder, found = shipped_dir() / "steps", dict[Path, list[str]]()
+def _step_files(scope: Scope) -> dict[Path, list[str]]:
+    """File -> the systems that name it. One that none names is loaded unless its example or store is not in play."""
+    folder, found, systems = shipped_dir() / "steps", dict[Path, list[str]](), scope.systems
     for file in sorted(folder.glob("*.py")):
+        if file.stem.removesuffix("_steps") in KINDS:
+            continue
         imported = re.findall(rf"^(?:from|import) {examples_dir().name}\.(\w+)", file.read_text("utf-8"), re.MULTILINE)
         if not imported or any(one.name.replace("-", "_") in imported for one in systems):
             found[file.resolve()] = []
+    found.update({file.resolve(): [] for key in scope.kinds for file in kind_step_files(key)})
     for system in systems:
         for one in system.steps:
             for file in [Path(one)] if Path(one).is_absolute() else sorted(folder.glob(str(one))):
                 found.setdefault(file.resolve(), []).append(system.name)
     return found
+
+
+def kind_step_files(key: str) -> list[Path]:
+    """The step files of a kind of store: the shipped one of its name, or those that its package names."""
+    return [*(shipped_dir() / "steps").glob(f"{key}_steps.py"), *KINDS[key].steps]
 
 
 def load(features: Iterable[str | Path] | None = None) -> None:
@@ -287,7 +297,7 @@ def load(features: Iterable[str | Path] | None = None) -> None:
 
 def _load(scope: Scope) -> None:
     register(scope)
-    _STATE.files = _step_files(scope.systems)
+    _STATE.files = _step_files(scope)
     names: dict[str, object] = {"use_step_matcher": behave.use_step_matcher}
     setup_step_decorators(names)  # what behave gives to a step file without an import
     with PathManager([str(shipped_dir() / "steps")]):

@@ -40,9 +40,9 @@ def surroundings(system: Installation) -> list[object]:
     kinds = ["poddisruptionbudgets", "persistentvolumeclaims", "secrets"]
     kinds += [*(["ingresses"] if profile.web else []), *(["resourcequotas", "limitranges"] if profile.quota else [])]
     bodies = [body for kind in kinds for body in system.cluster.list(kind, place)]
-    for database in (one for one in profile.postgres.values() if one.cnpg):
+    for made in (one.operated for one in profile.entries.values() if one.operated):
         with contextlib.suppress(NotFound):
-            bodies.append(system.cluster.get("clusters", database.name, place))
+            bodies.append(system.cluster.get(f"{made.kind.lower()}s", made.name, place))
     # A Secret has no `spec`: its version tells that it was changed.
     return [(one["metadata"]["name"], one.get("spec") or one["metadata"].get("resourceVersion")) for one in bodies]
 

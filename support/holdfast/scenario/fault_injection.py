@@ -15,6 +15,7 @@ from holdfast.faults import history
 from holdfast.faults.base import Fault, FaultRunner, Injection, Marker
 from holdfast.faults.calls import CallsDisturbed
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
+from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.drift import Arrangement, arrangement, is_as_before
@@ -28,16 +29,15 @@ from holdfast.scenario.recovery import (
     read_strength,
     sizes,
 )
-from holdfast.scenario.workloads import Pod, all_pods
+from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
-from holdfast.stores.redis.cluster import Redis, can_never_agree
 
 _CALM_AFTER_CALLS_S = 1.0  # no instance was touched, so none is announced anew: some looks for circuit breakers
 # After a machine has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
 _CALM_AFTER_MACHINE_S = 25.0
 _KILLED_S = 10.0  # seconds after its time until an instance that does not end by itself is gone
 _LONGEST_DEPARTURE_S = 600.0  # far above the 30 to 120 s that instances are usually given
-FULL_STRENGTH_S = 120.0  # seconds: the limit of what is promised after every fault, whatever the scenario says (bar B6)
+FULL_STRENGTH_S = 120.0  # seconds: the limit of what is promised after every fault, whatever the scenario says
 
 
 @dataclass(slots=True)
@@ -207,7 +207,7 @@ def _demand_rest(world: World) -> None:
         try:
             world.eventually(one.unsettled, at_rest, world.suite.limits.at_rest, reason)
         except Broken as broken:
-            if isinstance(one, Redis) and can_never_agree(one.view().watchers):
+            if isinstance(one, Workload) and one.never_settles():
                 raise
             raise _not_now(reason, one.unsettled(Deadline(world.suite.limits.at_rest))) from broken
 
@@ -251,7 +251,7 @@ def shaken_by_loss_of(system: Installation, node: str) -> list[Pod]:
     names of a machine that does not answer are still given out.
     """
     served = {name for site in system.profile.web.values() for name in site.workloads}
-    waiting = system.profile.workloads.keys() - served if system.profile.redis else ()
+    waiting = system.profile.workloads.keys() - served if system.profile.section(CACHE) else ()
     return [
         pod for name in system.profile.entries for pod in system.parts.pods(name) if pod.node == node or name in waiting
     ]

@@ -6,7 +6,7 @@ import base64
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, cast
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.http import Answer, Call, IngressClient, numbered
@@ -16,6 +16,7 @@ from holdfast.kube.workloads import is_ready
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.observer import HttpAnswer, Observer
 from holdfast.profiles import model
+from holdfast.profiles.stores import CACHE, DATABASE, KINDS
 from holdfast.profiles.subject import about
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.refusals import OF_THE_PLATFORM, Reason
@@ -23,22 +24,14 @@ from holdfast.scenario.services import Addresses
 from holdfast.scenario.suite import Component
 from holdfast.scenario.workloads import Parts, Pod, Workload
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.redis.cluster import Redis, Sentinels
 
 if TYPE_CHECKING:  # customers know their system
     from holdfast.scenario.traffic import Traffic
+    from holdfast.stores.store import Store
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _ANSWER_S = 5.0  # seconds for one answer of an instance, as long as any promise about it
 
-# What is known of a kind of entry of the profile.
-_KINDS: Mapping[type[model.Workload], type[Workload]] = {
-    model.Workload: Workload,
-    model.Postgres: Postgres,
-    model.Redis: Redis,
-    model.Sentinel: Sentinels,
-}
 
 CleanUp = Callable[[str, Callable[[], None]], None]
 Kind = TypeVar("Kind", bound=Component)
@@ -217,7 +210,7 @@ class Installation:
     @cached_property
     def components(self) -> Sequence[Component]:
         """Everything that must be whole: each entry of the profile, and what customers get."""
-        return [*(_KINDS[type(entry)](self, name) for name, entry in self.profile.entries.items()), Customers(self)]
+        return [*(component_of(self.profile, name)(self, name) for name in self.profile.entries), Customers(self)]
 
     @property
     def workloads(self) -> Sequence[Workload]:
@@ -235,15 +228,24 @@ class Installation:
         asked = f'no {kind.__name__} "{name}"' if name else f"several {kind.__name__}, and none was asked for by name"
         raise Unknown(f"the profile has {asked}; it has {names}")
 
-    @property
-    def database(self) -> Postgres:
-        """The only PostgreSQL."""
-        return self.the(Postgres)
+    def store(self, noun: str) -> Store:
+        """The "database" or the "cache": the only such store, or the one of that name. Raises Unknown otherwise."""
+        names = list(self.profile.section(noun))
+        if not names:
+            raise Unknown(f"the profile names no {noun}")
+        if len(names) > 1 and noun not in names:
+            raise Unknown(f'the profile has several of them and none is called "{noun}": {", ".join(names)}')
+        return cast("Store", self.the(Workload, noun if noun in names else names[0]))
 
     @property
-    def cache(self) -> Redis:
-        """The only Redis."""
-        return self.the(Redis)
+    def database(self) -> Store:
+        """What features call the database."""
+        return self.store(DATABASE)
+
+    @property
+    def cache(self) -> Store:
+        """What features call the cache."""
+        return self.store(CACHE)
 
     @property
     def serving(self) -> Sequence[str]:
@@ -259,7 +261,7 @@ class Installation:
 
     @property
     def sql(self) -> SqlClient:
-        """Reads any member of the only PostgreSQL."""
+        """Reads any member of the database. Raises Unknown when that speaks no SQL."""
         return self.database.sql
 
     @property
@@ -356,6 +358,14 @@ class PodClient(InClusterClient):
     def __init__(self, observer: Observer, pod: Pod, port: int, host: str, run: str) -> None:
         super().__init__(observer, f"http://{pod.ip}:{port}", host, run)
         self.pod = pod
+
+
+def component_of(profile: model.Profile, name: str) -> type[Workload]:
+    """The class that knows an entry of the profile."""
+    if not (key := profile.kind_of(name)):
+        return Workload
+    kind = KINDS[key]
+    return kind.store if name in profile.section(key) else kind.companions[type(profile.entry(name))]
 
 
 def _answer(call: Call, came: HttpAnswer) -> Answer:

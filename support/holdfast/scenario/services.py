@@ -9,6 +9,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
+from holdfast.profiles.stores import Server
 from holdfast.scenario.workloads import Parts
 
 
@@ -71,7 +72,7 @@ class _Agreed:
     service: str
     ports: frozenset[int]
     part: str
-    role: str = ""  # for the database: only members with this role
+    labels: Mapping[str, str]  # of the pods behind it, where that depends on their role
 
 
 class Addresses:
@@ -106,21 +107,15 @@ class Addresses:
 
     def _agreed(self) -> list[_Agreed]:
         return [
-            _Agreed(service, ports, name, self._role_behind(name, service))
+            _Agreed(service, ports, name, entry.labels_behind(service) if isinstance(entry, Server) else {})
             for name, entry in self._profile.entries.items()
             for service, ports in entry.services.items()
         ]
 
-    def _role_behind(self, name: str, service: str) -> str:
-        database = self._profile.postgres.get(name)
-        if database is None or database.failover is None:
-            return ""
-        return database.failover.follower if service == database.followers else database.failover.leader
-
     def _read(self, agreed: _Agreed) -> Address:
         part, pods = self._profile.entry(agreed.part), self._parts.pods(agreed.part)
         ready = [pod for pod in pods if pod.ready and not pod.leaving]
-        should = frozenset(pod.ip for pod in ready if self._has_role(pod.labels, agreed))
+        should = frozenset(pod.ip for pod in ready if agreed.labels.items() <= pod.labels.items())
         try:
             service = self._cluster.get("services", agreed.service, self._namespace)
         except NotFound:
@@ -137,10 +132,6 @@ class Addresses:
         return Address(
             agreed.service, True, ports, agreed.ports, leads_to, should, agreed.part, arrivals, strangers, owner
         )
-
-    def _has_role(self, labels: Mapping[str, str], agreed: _Agreed) -> bool:
-        database = self._profile.postgres.get(agreed.part)
-        return not (database and database.failover) or labels.get(database.failover.role_label) == agreed.role
 
     def _slices(self, service: str) -> list[Json]:
         return self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")

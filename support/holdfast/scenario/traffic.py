@@ -60,7 +60,7 @@ class Traffic:
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
     abandoned: bool = False  # whether the observer was lost before it could be read to the end
     who: str = "customers"
-    written: str = "sales"  # what is confirmed to them
+    written: str = "writes"  # what is confirmed to them
     members: Workload | None = None  # who confirms, where that is told by address only
     names: dict[str, str] = field(default_factory=dict)  # by address: of those members that were seen
     groups: Mapping[str, str] = field(default_factory=dict)  # probe -> whose it is, where each group is judged alone

@@ -1,15 +1,21 @@
-"""A fault target with the faults that can hit it, keyed by the features' wording."""
+"""What a feature can let something happen to, and the faults behind its words."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from typing import Any
 
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.world import World
 
 Loss = Callable[[World], None]
 Trouble = Callable[[World, float], None]
+# The kinds of loss that the components know, by the words of the features. What crashes is started again in its place;
+# what is killed without warning is gone, and another one has to be made.
+CRASHES, REMOVED, SHUT_DOWN = "crashes", "is killed without warning", "is shut down"
+
+LOSSES = {CRASHES: "killed", REMOVED: "deleted", SHUT_DOWN: "deleted gently"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,3 +50,30 @@ class Victim:
 
     def _possible(self, refused: str) -> str:
         return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
+
+
+def strike(make: Callable[..., Any], *words: Any) -> Callable[..., None]:
+    """What is broken becomes the scenario's incident."""
+
+    def hit(world: World, *seconds: float) -> None:
+        world.incident = make(world, *words, *seconds)
+
+    return hit
+
+
+def keep(make: Callable[..., Any], *words: Any) -> Callable[..., None]:
+    """What is known of it is kept beside the incident, if there is one."""
+
+    def hit(world: World, *seconds: float) -> None:
+        world.things.put(make(world, *words, *seconds))
+
+    return hit
+
+
+def merged(victims: Iterable[Victim]) -> list[Victim]:
+    """One victim for each name, with everything that any of that name can suffer; the later one wins."""
+    found: dict[str, Victim] = {}
+    for one in victims:
+        known = found.get(one.name, one)
+        found[one.name] = Victim(one.name, {**known.losses, **one.losses}, {**known.troubles, **one.troubles})
+    return list(found.values())

@@ -8,7 +8,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline
+from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import history
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
@@ -224,11 +224,20 @@ def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
 class Workload:
     """One entry of the profile: whether it is complete, whether an instance answers, and how one is hit by a fault."""
 
-    processes: Sequence[Processes] = (Processes.APPLICATION,)  # which do its work, and end or stop in a fault
-
     def __init__(self, system: Installation, name: str) -> None:
         self.system, self.name = system, name
         self.entry = system.profile.entry(name)
+
+    @classmethod
+    def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
+        """The processes that do the work of such an entry, and that a fault kills or stops."""
+        del entry
+        return (Processes.APPLICATION,)
+
+    @property
+    def processes(self) -> Sequence[Processes]:
+        """Those of its own entry."""
+        return self.processes_of(self.entry)
 
     def pods(self) -> list[Pod]:
         """Its instances; those on their way out included."""
@@ -248,6 +257,18 @@ class Workload:
         """See Component. Instances may come and go at any time."""
         del deadline
         return []
+
+    def never_settles(self) -> bool:
+        """Whether its own settings keep `unsettled` from ever being empty: a broken promise, not a bad moment."""
+        return False
+
+    def evictable(self) -> list[Pod]:
+        """The pods that maintenance would evict, in that order."""
+        return self.ready_pods()
+
+    def data_folders(self, pod: Pod) -> list[str]:
+        """Where a pod says that it keeps its data. Raises Unknown when it cannot be asked."""
+        raise Unknown(f"holdfast cannot ask {pod.name} where it keeps its data")
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
         """What is wrong with the answer at this address; empty when it is good or there is none.

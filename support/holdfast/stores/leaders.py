@@ -4,51 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Protocol
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.world import World
+from holdfast.stores.store import Leadership, Store
 
 _LOOK_S = 10.0  # seconds for one look at all servers
 _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
 
 
 @dataclass(frozen=True, slots=True)
-class Leadership:
-    """What all servers and their records tell at one moment."""
-
-    seen: str
-    disputes: Sequence[str]  # why it is not certain that exactly one leads
-    copies: int  # the other servers
-    gaps: Sequence[str]  # what keeps them from being copies of the leader
-
-    def __str__(self) -> str:
-        return self.seen
-
-
-class Replicated(Protocol):
-    """A store that has a leader."""
-
-    name: str
-    labelled: bool  # whether labels tell who leads: where two programs set them in turn, one look is not enough
-
-    def leadership(self, deadline: Deadline) -> Leadership:
-        """Everybody asked anew."""
-
-    def unsettled(self, deadline: Deadline) -> list[str]:
-        """Why not every other server copies the leader now; how it copies is a setting."""
-
-    def risks(self, deadline: Deadline) -> list[str]:
-        """The settings by which something could be lost with the leader that was confirmed."""
-
-
-@dataclass(frozen=True, slots=True)
 class Leader:
     """The store whose leader was looked up: who has just changed is looked at again."""
 
-    store: Replicated
+    store: Store
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
@@ -56,7 +28,7 @@ def has_one_leader() -> ComplaintMatcher[Leadership]:
     return without_complaints("one leader that everybody names", lambda seen: seen.disputes)
 
 
-def demand_one_leader(world: World, store: Replicated) -> None:
+def demand_one_leader(world: World, store: Store) -> None:
     """Raises AssertionError unless everybody soon names the same leader, and goes on doing so where labels tell it."""
     limits = world.suite.limits
     lasting = limits.steady if store.labelled else 0.0
@@ -89,13 +61,11 @@ def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
 
 def nothing_stopped(world: World) -> str:
     """What a refusal has spared, in words that hold also after an earlier fault of the scenario."""
-    from holdfast.scenario.fault_injection import Injector  # here: it imports the stores, which import this module
-
     made = world.things.find(Injector)
     return "nothing more was stopped after the earlier fault" if made and made.struck else "nothing was stopped"
 
 
-def refuse_loss(world: World, store: Replicated, more: Callable[[], Sequence[str]] = tuple) -> None:
+def refuse_loss(world: World, store: Store, more: Callable[[], Sequence[str]] = tuple) -> None:
     """Raises Refusal when confirmed data could go with the leader, or for `more` reasons, unless that is allowed."""
     if world.installation.profile.allow.data_loss:
         return

@@ -16,7 +16,6 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import IN_RELEASE
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.cluster import Postgres
 
 _REPLACED_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
 _WHOLE_S = 90.0  # until a store has all its replicas again
@@ -217,7 +216,7 @@ def ask_for_two_of_each(world: World) -> Maintenance:
 
 
 def _evict_two(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
-    system, pods = world.installation, _candidates(workload)
+    system, pods = world.installation, workload.evictable()
     if len(pods) < 2:  # a second one must be evicted
         raise Unknown(f"{workload.name} has fewer than two pods to evict")
     first, second = pods[0], pods[1]
@@ -227,17 +226,6 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> AskedFor
     return AskedFor(
         workload.name, first.name, second.name, refused[0], refused[1], budgets, second.name in fault.delayed
     )
-
-
-def _candidates(workload: Workload) -> list[Pod]:
-    """Pods to evict. Of a database only replicas, asynchronous ones first.
-
-    Moving the primary interrupts writes, which a separate promise covers.
-    """
-    if not isinstance(workload, Postgres):
-        return workload.ready_pods()
-    waited_for = workload.sync_follower()
-    return sorted(workload.followers(), key=lambda pod: pod.name in waited_for)
 
 
 def _budgets(system: Installation, pod: Pod) -> int:

@@ -17,11 +17,12 @@ from holdfast.faults.pods import PodDeleted
 from holdfast.faults.policies import PartsCutOff
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
-from holdfast.faults.scripts import Processes
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Cluster
 from holdfast.profiles import load_profile
 from holdfast.runner.equipment import open_fault_session
+from holdfast.stores.postgres.cluster import SERVER
+from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 
 _SHOP = "jewelry-shop"
 MACHINE = "holdfast-3"
@@ -36,8 +37,8 @@ _CACHE = {"app": "redis", "component": "server"}
 _WAY = Way(SERVER.pod, f"{SERVER.pod}.redis-headless.{_SHOP}", 6379, "redis")
 
 FAULTS: Mapping[str, Callable[[float], Fault]] = {
-    "processes-frozen": lambda seconds: ProcessesFrozen([SERVER], [Processes.CACHE], seconds),
-    "processes-killed": lambda _: ProcessesKilled(SERVER, [Processes.CACHE]),
+    "processes-frozen": lambda seconds: ProcessesFrozen([SERVER], [REDIS_SERVER], seconds),
+    "processes-killed": lambda _: ProcessesKilled(SERVER, [REDIS_SERVER]),
     "pod-deleted": lambda _: PodDeleted(_SHOP, SERVER.pod, by_force=True),
     "released": lambda seconds: Released(_SHOP, _STATELESS, _CHANGE, "an annotation", seconds),
     "parts-cut-off": lambda seconds: PartsCutOff(

@@ -12,6 +12,8 @@ from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import RESTRICTED
 from holdfast.profiles.observer import OWN_IMAGE
+from holdfast.stores.postgres.cluster import SERVER
+from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 from support.tests.acceptance.accounts import administrator
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
@@ -96,7 +98,7 @@ def test_a_redis_with_snapshots_only_loses_what_it_has_confirmed(cluster):
         return cluster.exec(LAB, "redis", ["redis-cli", *words]).stdout.strip()
 
     eventually(lambda _: ask("SET", "key", "value"), equal_to("OK"), 30, "Redis must answer")
-    crash(cluster, "redis", Processes.CACHE)
+    crash(cluster, "redis", REDIS_SERVER)
     eventually(lambda _: ask("EXISTS", "key"), equal_to("0"), 30, "After a shutdown the key would be there")
 
 

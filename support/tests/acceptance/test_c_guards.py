@@ -22,7 +22,6 @@ from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
 from holdfast.faults.pods import PodDeleted, PodsEvicted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
-from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import SizeSet
 from holdfast.kube import Cluster
 from holdfast.observer.install import NAMESPACE
@@ -30,6 +29,7 @@ from holdfast.profiles import Profile
 from holdfast.profiles.differences import Lacks
 from holdfast.runner import rbac
 from holdfast.runner.equipment import guards_of, open_fault_session
+from holdfast.stores.postgres.cluster import SERVER
 from support.tests.acceptance import accounts
 from support.tests.acceptance.accounts import Audit, administrator
 from support.tests.acceptance.guards_lab import (
@@ -71,7 +71,7 @@ def deleted(pod: str = "db-0", namespace: str = LAB) -> Fault:
 
 
 def frozen(*numbers: int, seconds: float = 45) -> Fault:
-    return ProcessesFrozen([Place(LAB, f"db-{one}", "postgres") for one in numbers], [Processes.SERVER], seconds)
+    return ProcessesFrozen([Place(LAB, f"db-{one}", "postgres") for one in numbers], [SERVER], seconds)
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
@@ -117,7 +117,7 @@ CASES = [
         "one of two places elsewhere",
         f"not in {OTHER}",
         fault=lambda: ProcessesFrozen(
-            [Place(LAB, "db-0", "postgres"), Place(OTHER, "foreign", "postgres")], [Processes.SERVER], 9
+            [Place(LAB, "db-0", "postgres"), Place(OTHER, "foreign", "postgres")], [SERVER], 9
         ),
     ),
     # The cluster

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from holdfast.observer.agent.ledger_ids import note
 from holdfast.observer.attempts import Attempt
-from holdfast.observer.ledger import StoredRow, compare, row_of_sale
+from holdfast.observer.ledger import StoredRow, compare, row_of_item
 
 WRITES = 1_000_000
 MOST_SECONDS, MOST_MEGABYTES = 10.0, 500.0  # the promise
@@ -57,7 +57,7 @@ def rows(file: Path) -> Iterator[StoredRow]:
     with file.open() as lines:
         for line in lines:
             text, *facts = line.rstrip().split("\t")
-            row = row_of_sale(text, LEDGER, "ring", 1, dict(zip(FACTS, facts, strict=True)))
+            row = row_of_item(text, LEDGER, "ring", 1, dict(zip(FACTS, facts, strict=True)))
             if row:
                 yield row
 

@@ -9,6 +9,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import cycle
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -21,7 +22,6 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import InstancesStopped
-from holdfast.faults.stores import ClientsHeld
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.run import ObserverError
@@ -32,12 +32,14 @@ from holdfast.runner.tags import find
 from holdfast.scenario.installation import Clients, Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast.stores import leaders
-from holdfast.stores.postgres import backup, failures, leadership, replication_at_rest
-from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores import failures, leaders, split_brain
+from holdfast.stores.postgres import backup, replication_at_rest
+from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.redis import memory
-from holdfast.stores.redis.cluster import Redis, agrees_on_one_master
+from holdfast.stores.redis.faults import ClientsHeld
+from holdfast.stores.redis.kind import RedisStore
+from holdfast.stores.redis.view import agrees_on_one_master
 from support.tests.components.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
 from support.tests.components.test_shop_views import CACHE, POD, watched
 from support.tests.controls.control import fake
@@ -86,7 +88,7 @@ def _moved(cluster: Orders, kind: str) -> None:
 @pytest.mark.parametrize("kind", ["configmaps", "keys of etcd"])
 def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, kind: str) -> None:  # noqa: F811
     _moved(world.installation.cluster, kind)  # type: ignore[arg-type]
-    database = world.the(Postgres)
+    database = world.the(PostgresStore)
     assert database.leader_record() == (NAMES[0], "10.0.0.0")
     assert database.unsettled(Deadline(1)) == []
 
@@ -94,7 +96,7 @@ def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, ki
 def test_an_address_for_writes_that_leads_to_a_copy_is_named(world: World) -> None:  # noqa: F811
     addresses = [{"ip": f"10.0.0.{number}"} for number in range(3)]
     world.installation.cluster.records("", {"leader": NAMES[0]}, [{"addresses": addresses}])  # type: ignore[attr-defined]
-    (told,) = world.the(Postgres).leadership(Deadline(1)).disputes
+    (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
     assert told == "the address for writes leads to a copy, too: orders-db-1, orders-db-2"
 
 
@@ -105,7 +107,7 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     system = world.installation
     system.cluster.records("-config", {"config": json.dumps({"ttl": 30})})  # type: ignore[attr-defined]
     system.observer.ask_sql = _asynchronous(system.observer.ask_sql)  # type: ignore[method-assign]
-    database = world.the(Postgres)
+    database = world.the(PostgresStore)
     assert database.problems(Deadline(1)) == []
     with pytest.raises(
         Refusal, match=r"(?s)lost with the leader of the orders: copies are asynchronous.*data_loss"
@@ -120,7 +122,7 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
 def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
     world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
     with pytest.raises(AssertionError, match=r"(?s)nothing was stopped.*the failover is paused"):
-        failures.lose_leader(world, "killed")
+        failures.lose_leader(world, "database", "killed")
 
 
 def _asynchronous(ask: Any) -> Any:
@@ -209,10 +211,10 @@ def test_a_master_that_is_known_by_its_address_is_as_good_as_one_with_a_name() -
     assert CACHE.master
 
 
-def _cache(cluster: FakeCluster, answer: Any = None) -> Redis:
+def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
     entry = fake(password="", port=6379, container="redis")
     system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=fake(entry=lambda _: entry))
-    made = Redis(system, "cache")
+    made = RedisStore(system, "cache")
     made.pods = lambda: [POD]  # type: ignore[method-assign]
     made.ask_server = answer  # type: ignore[method-assign]
     return made
@@ -272,11 +274,16 @@ def test_a_cache_without_room_is_named(change: dict[str, Any], told: str) -> Non
         ("", "synchronous", NAMES[1], NAMES[2]),  # nobody waits for a copy: any will do
     ],
 )
-def test_the_copy_that_writes_wait_for_is_the_first(synchronous: str, role: str, lost: str, left: str) -> None:
+def test_the_copy_that_writes_wait_for_is_the_first(
+    synchronous: str, role: str, lost: str, left: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     pods = [replace(POD, name=name) for name in NAMES[1:]]
-    system: Any = fake(database=fake(sync_follower=lambda: synchronous, followers=lambda: pods))
-    found, other = failures._chosen(system, role)
-    assert (found.name, other and other.name) == (lost, left)
+    incident = MagicMock()
+    incident.store.synchronous.return_value, incident.store.followers.return_value = [synchronous], pods
+    monkeypatch.setattr(failures, "begin", lambda *_: incident)
+    failures.freeze_follower(MagicMock(), "database", role, 40)
+    (frozen,), _ = incident.store.frozen.call_args.args
+    assert (frozen.name, incident.remaining.name) == (lost, left)
 
 
 def test_a_failover_that_is_paused_is_blamed_whatever_its_lease() -> None:
@@ -310,7 +317,7 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     redis: Any = fake(
         sentinels=fake(password="watch"), sentinel=fake(port=26380), system=fake(observer=observer), password="data"
     )
-    Redis.ask_watcher(redis, fake(ip="10.0.0.1"), ["PING"])
+    RedisStore.ask_watcher(redis, fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", [["PING"]])]
 
 
@@ -334,7 +341,7 @@ def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:
 @pytest.mark.parametrize(("members", "complaints"), [(["db-1", "db-1"], 0), (["db-1", "db-2"], 1)])
 def test_a_leader_may_come_back_on_its_timeline_but_nobody_beside_it(members: list[str], complaints: int) -> None:
     confirmed = [fake(answered_by=name, timeline="02") for name in members]
-    assert len(leadership.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
+    assert len(split_brain.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
 
 
 def test_a_sentinel_that_waits_for_lost_followers_is_named() -> None:

@@ -11,13 +11,13 @@ import pytest
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import cold_start, served
-from holdfast.observer import recovery_budget
+from holdfast.kube.workloads import is_on_claim
 from holdfast.observer.attempts import Attempt, Outcome
 from holdfast.observer.downtime import Downtime, Moment, Outage, back_since
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.traffic import Traffic
-from holdfast.stores.postgres import leadership, rejoin
-from holdfast.stores.postgres.failover import Failover, late_although_writable, why_late
+from holdfast.stores.postgres import budgets, leadership, rejoin
+from holdfast.stores.postgres.failover import PostgresFailover, late_although_writable, why_late
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding import said_in_outage as away
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY
@@ -185,12 +185,12 @@ def test_failures_before_the_fault_are_told() -> None:
 
 def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
     settings = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
-    story = Failover(*cast("tuple[Any, Any, Any, Any]", (None,) * 4), settings)
-    story.bar = recovery_budget.planned_handover()
+    story = PostgresFailover(*cast("tuple[Any, Any, Any, Any]", (None,) * 4), settings)
+    story.bar = budgets.planned_handover()
     assert story.blame(5) == []
-    story.bar, story.causes = recovery_budget.lost_follower(float("inf"), 2), ["a silent follower is never dropped"]
+    story.bar, story.causes = budgets.lost_follower(float("inf"), 2), ["a silent follower is never dropped"]
     assert story.blame(10) == ["a silent follower is never dropped"]
-    story.bar, story.causes = recovery_budget.lost_follower(30, 2), []
+    story.bar, story.causes = budgets.lost_follower(30, 2), []
     assert "wal_sender_timeout 30 s" in story.blame(10)[0]
     story.causes = ["a silent follower is never dropped"]
     story.bar = settings.takeover()
@@ -204,8 +204,8 @@ def test_the_nearest_mount_decides_where_data_lies(volume: dict[str, Any], kept:
     mounts = [{"name": "root", "mountPath": "/var/lib"}, {"name": "data", "mountPath": "/var/lib/postgresql/data"}]
     volumes = [{"name": "root", "emptyDir": {}}, {"name": "data", **volume}]
     pod = {"spec": {"containers": [{"name": "postgres", "volumeMounts": mounts}], "volumes": volumes}}
-    assert cold_start.is_on_claim(pod, "postgres", "/var/lib/postgresql/data/pgroot") is kept
-    assert not cold_start.is_on_claim(pod, "postgres", "/elsewhere")
+    assert is_on_claim(pod, "postgres", "/var/lib/postgresql/data/pgroot") is kept
+    assert not is_on_claim(pod, "postgres", "/elsewhere")
 
 
 def test_writes_after_the_observer_was_lost_are_neither_known_nor_unasked_for() -> None:

@@ -18,7 +18,7 @@ from holdfast.report.outcome import BROKEN, FAILED, PASSED, Outcome, explained
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.workloads import Parts
-from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
@@ -92,7 +92,9 @@ def shop(
         },
     )
     live = {"ttl": 20, "loop_wait": 2} if settings is None else settings
-    database = MagicMock(spec=Postgres)
+    database = MagicMock(spec=PostgresStore)
+    database.entry, database.system = profile.postgres["database"], SimpleNamespace(clients=Clients)
+    database.failover_report = lambda limit: PostgresStore.failover_report(database, limit)
     database.settings.return_value = live
     database.manager.timing = failover_settings
     database.history.return_value = [[1, 2, "no recovery target", "now", "db-0"]]

@@ -15,8 +15,9 @@ from holdfast.observer.downtime import Moment
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import ledger
-from holdfast.stores.postgres.failover import Failover, SecondFailure, judge_second
+from holdfast.stores import ledger
+from holdfast.stores.failover import SecondFailure, judge_second
+from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.components.test_shop_views import CACHE, DATABASE, POD, watched
@@ -66,7 +67,7 @@ def test_sales_and_new_connections_must_be_served_in_time(
 def test_a_database_without_customers_is_judged_by_the_writers_of_the_suite(away: float, verdict: str) -> None:
     run = ended(attempts(DIRECT, away))
     traffic = Traffic(run, "l", DIRECT, run.journal, who="programs", written="writes")
-    judged = seen_by(happened(Failover(NO_WORLD, traffic, POD, DATABASE, SETTINGS))).judge(30)
+    judged = seen_by(happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS))).judge(30)
     assert judged.verdict.kind == verdict
     assert "programs were told" in "\n".join(judged.causes)
     assert "the former leader" not in "\n".join(judged.causes), "there is no application that could cling to it"
@@ -103,11 +104,11 @@ def test_the_list_of_sales_is_read_when_the_application_is_back() -> None:
 def test_what_nobody_broke_cannot_be_judged() -> None:
     world = World(MagicMock(), "js503")
     with pytest.raises(Unknown, match="nothing was broken yet"):
-        Failover.of(world)
+        PostgresFailover.of(world)
     world.incident = happened(MasterFailover(world, customers([]), POD, watched()))
     assert Incident.of(world) is world.incident
     with pytest.raises(Unknown, match="what was broken tells nothing of this: db-0"):
-        Failover.of(world)
+        PostgresFailover.of(world)
 
 
 @pytest.mark.parametrize(("longer", "kept"), [(0.5, True), (0.1, False), (1.0, False)])

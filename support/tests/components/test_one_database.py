@@ -19,8 +19,8 @@ from holdfast.profiles.live import completed
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.redis.cluster import Redis
+from holdfast.stores.postgres.kind import PostgresStore
+from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.running.test_settings import ORDERS, written
@@ -114,7 +114,7 @@ def over(cluster: FakeCluster, members: Any, profile: str) -> World:
 
 
 def test_its_leader_is_lost_and_everything_must_be_whole_again(world: World) -> None:
-    database, ready = world.the(Postgres, "orders"), injector(world)
+    database, ready = world.the(PostgresStore, "orders"), injector(world)
     before = database.leading_pod()
     ready.once(database.lost(before), [before])
     ready.calm = 0.0
@@ -132,18 +132,18 @@ def test_a_follower_that_does_not_stream_forbids_a_fault_and_is_named(world: Wor
 
 
 def test_a_component_that_is_not_there_is_told_with_those_that_are(world: World) -> None:
-    assert world.the(Postgres) is world.installation.database
-    with pytest.raises(Unknown, match='the profile has no Postgres "oven"; it has orders'):
-        world.the(Postgres, "oven")
+    assert world.the(PostgresStore) is world.installation.database
+    with pytest.raises(Unknown, match='the profile has no PostgresStore "oven"; it has orders'):
+        world.the(PostgresStore, "oven")
     with pytest.raises(Unknown, match="the profile names no Redis"):
-        world.the(Redis)
+        world.the(RedisStore)
 
 
 def test_of_several_one_must_be_named(world: World) -> None:
-    database = world.the(Postgres)
-    bills = Postgres(world.installation, "orders")
+    database = world.the(PostgresStore)
+    bills = PostgresStore(world.installation, "orders")
     bills.name = "bills"
     world.installation.components = [database, bills]
-    with pytest.raises(Unknown, match="several Postgres, and none was asked for by name; it has orders, bills"):
-        world.the(Postgres)
-    assert world.the(Postgres, "bills") is bills
+    with pytest.raises(Unknown, match="several PostgresStore, and none was asked for by name; it has orders, bills"):
+        world.the(PostgresStore)
+    assert world.the(PostgresStore, "bills") is bills

@@ -9,11 +9,11 @@ import pytest
 
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import Row
-from holdfast.observer import recovery_budget
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres import budgets
+from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.leadership import HistoryEntry
 from support.tests.components.test_one_database import SPACE, over
 from support.tests.controls.control import fake
@@ -92,7 +92,7 @@ def world(tmp_path: Path) -> World:
 
 
 def test_the_operator_s_record_labels_and_members_name_one_leader(world: World) -> None:
-    database = world.the(Postgres)
+    database = world.the(PostgresStore)
     seen = database.leadership(Deadline(1))
     assert (seen.disputes, seen.copies, seen.gaps) == ([], 2, [])
     assert (database.problems(Deadline(1)), database.risks(Deadline(1))) == ([], [])
@@ -102,12 +102,12 @@ def test_the_operator_s_record_labels_and_members_name_one_leader(world: World) 
 def test_a_change_that_is_not_finished_is_a_dispute(world: World) -> None:
     cluster: Any = world.installation.cluster
     cluster.objects["clusters", SPACE, "orders"]["status"]["targetPrimary"] = "orders-2"
-    (told,) = world.the(Postgres).leadership(Deadline(1)).disputes
+    (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
     assert told == "the leader record names orders-1, then orders-2, its address belongs to orders-1"
 
 
 def test_it_is_asked_for_another_leader_as_its_own_command_does(world: World) -> None:
-    database, ready = world.the(Postgres), injector(world)
+    database, ready = world.the(PostgresStore), injector(world)
     before = database.leading_pod()
     ready.once(database.manager.handover(before, "orders-3", awaited=True), [before])
     ready.calm = 0.0
@@ -118,7 +118,7 @@ def test_it_is_asked_for_another_leader_as_its_own_command_does(world: World) ->
 
 
 def test_a_leader_that_hangs_is_missed_later_than_one_that_has_ended(world: World) -> None:
-    database = world.the(Postgres)
+    database = world.the(PostgresStore)
     settings = database.manager.timing(database.settings(), Clients())
     assert settings.restart().seconds < 30 < settings.takeover().seconds  # seconds that are promised
     assert "unanswered checks 35 s" in settings.blame(30)[0]
@@ -128,12 +128,12 @@ def test_a_leader_that_hangs_is_missed_later_than_one_that_has_ended(world: Worl
 def test_an_operator_that_may_not_act_is_named(world: World, note: dict[str, str]) -> None:
     cluster: Any = world.installation.cluster
     cluster.objects["clusters", SPACE, "orders"]["metadata"]["annotations"] = note
-    database = world.the(Postgres)
+    database = world.the(PostgresStore)
     assert database.manager.timing(database.settings(), Clients()).blame(30) == [
         "nobody may take over: the failover is paused"
     ]
 
 
 def test_copies_that_ask_for_a_new_leader_too_rarely_are_the_cause_of_a_slow_handover() -> None:
-    assert "the largest part is wal_retrieve_retry_interval 5 s" in recovery_budget.planned_handover(5).cause(5)
-    assert recovery_budget.planned_handover(0.5).cause(5) == ""
+    assert "the largest part is wal_retrieve_retry_interval 5 s" in budgets.planned_handover(5).cause(5)
+    assert budgets.planned_handover(0.5).cause(5) == ""

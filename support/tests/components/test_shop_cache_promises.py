@@ -15,7 +15,7 @@ from holdfast.observer.ledger import LedgerVerdict
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.redis import durability, failover, roles
-from holdfast.stores.redis.cluster import CacheView, Server
+from holdfast.stores.redis.view import CacheView, Server
 from holdfast_examples.jewelry_shop.binding.background import jobs, queued_work
 from holdfast_examples.jewelry_shop.binding.sales import baskets
 from holdfast_examples.jewelry_shop.binding.sign_in import web_session

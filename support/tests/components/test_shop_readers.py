@@ -15,7 +15,7 @@ from holdfast.configuration import configuration, in_use
 from holdfast.kube import ApiError, Json, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.quota import quota
-from holdfast.scenario.installation import Versions
+from holdfast.scenario.installation import Versions, component_of
 from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
 from holdfast.scenario.workloads import Parts
 from holdfast.workloads import restarts
@@ -101,7 +101,7 @@ def memory() -> Memory:
 
 def system_of(memory: Memory) -> Any:
     cluster: Any = memory
-    return SimpleNamespace(
+    system = SimpleNamespace(
         cluster=cluster,
         profile=PROFILE,
         effects={},
@@ -112,12 +112,21 @@ def system_of(memory: Memory) -> Any:
         configured=lambda _: "1.0.0",
         versions=lambda: VERSIONS,
         instance=lambda _: SimpleNamespace(send=lambda *_: SimpleNamespace(status=200, told=lambda _: "1.0.0")),
-        sql=SimpleNamespace(value=lambda *_: "/var/lib/postgresql/data/pgroot"),
-        cache=SimpleNamespace(
-            ask_server=lambda *_: [["dir", "/var/lib/redis"]],
-            ask_watcher=lambda *_: ["# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"],
-        ),
+        reader=None,
+        secret=str,
+        observer=SimpleNamespace(ask_redis=lambda *asked, **_: [_TOLD[asked[3][0][0]]]),
     )
+
+    def the(_: type, name: str) -> Any:
+        made: Any = component_of(PROFILE, name)(system, name)
+        vars(made)["sql"] = SimpleNamespace(value=lambda *_: "/var/lib/postgresql/data/pgroot")
+        return made
+
+    system.the = the
+    return system
+
+
+_TOLD = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"}
 
 
 def test_what_an_instance_works_with_is_asked_of_the_instance(memory: Memory) -> None:
@@ -215,7 +224,7 @@ def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> Non
 )
 def test_every_store_tells_where_it_keeps_its_data(memory: Memory, part: str, folders: list[str]) -> None:
     system = system_of(memory)
-    found = volumes._folders(system, PROFILE.entry(part), system.parts.pods(part)[0])
+    found = volumes._folders(system, part, system.parts.pods(part)[0])
     assert [one.folder for one in found] == folders
     assert {one.mount for one in found} == {"/var/lib/redis"}
 

@@ -14,9 +14,9 @@ from holdfast.kube.workloads import not_started
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.services import Address, Arrival, lead_to_living_parts
 from holdfast.scenario.workloads import Parts, PartState, Pod, are_complete, read_pod
-from holdfast.stores.postgres.cluster import ClusterView, Member, agrees_on_one_leader
 from holdfast.stores.postgres.settings import failover_settings
-from holdfast.stores.redis.cluster import CacheView, SentinelView, Server, agrees_on_one_master
+from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
+from holdfast.stores.redis.view import CacheView, SentinelView, Server, agrees_on_one_master
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("db-0", "u0", "10.0.0.1", "n1", True, "r1", {"spilo-role": "master"}, 0, False, "")

@@ -11,8 +11,8 @@ import pytest
 from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Unknown
-from holdfast.checks.victims import Victim
 from holdfast.runner.vocabulary import all_victims
+from holdfast.scenario.victim import Victim
 
 VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
 FOR_SOME_TIME = re.compile(r" for \d+ \w+$")

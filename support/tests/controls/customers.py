@@ -8,12 +8,12 @@ from typing import Any, TypeVar
 
 from holdfast.faults.base import Injection
 from holdfast.observer.attempts import Attempt, Journal
-from holdfast.observer.recovery_budget import takeover
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.postgres.budgets import takeover
+from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding.customers import SALES, Customers
 from support.tests.components.test_shop_views import DATABASE, POD
@@ -72,7 +72,9 @@ def happened(incident: Kind, instances: Sequence[Pod] = (), injection: Injection
     return incident
 
 
-def failover(found: Sequence[Attempt], *, instances: Sequence[Pod] = (), beside: Sequence[Attempt] = ()) -> Failover:
+def failover(
+    found: Sequence[Attempt], *, instances: Sequence[Pod] = (), beside: Sequence[Attempt] = ()
+) -> PostgresFailover:
     """A failover that customers saw so; its world is that of the control."""
     traffic: Any = customers(found, instances=[pod.name for pod in instances], beside=beside)
-    return happened(Failover(NO_WORLD, traffic, POD, DATABASE, SETTINGS), instances)
+    return happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS), instances)

@@ -8,9 +8,9 @@ from typing import Any
 
 from holdfast.faults.base import Injection
 from holdfast.observer.attempts import Attempt
+from holdfast.stores.ledger import ReadBack
 from holdfast.stores.redis.durability import ServerLoss
 from holdfast.stores.redis.failover import MasterFailover
-from holdfast.stores.redis.writer import CopiesRead
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER
 from support.tests.components.test_shop_cache_promises import GOOD, LOSSES, REFUSALS, STORED, write
 from support.tests.components.test_shop_views import CACHE
@@ -60,7 +60,7 @@ _AT_REST: dict[str, Any] = {"installation.cache.view": CACHE}
 
 CONTROLS: dict[str, Control] = {
     "copied writes": Control(
-        "redis/writer.read_back", lambda: CopiesRead([LEDGER]), lambda: CopiesRead([replace(LEDGER, lost=["x"])])
+        "ledger.read_everywhere", lambda: ReadBack([LEDGER] * 3), lambda: ReadBack([replace(LEDGER, lost=["x"])] * 3)
     ),
     "lost cache servers": thing(LOSSES, replace(LOSSES, losses=_spoilt(content=None)), **_AT_REST),
     "return of cache servers": thing(

@@ -10,7 +10,7 @@ from holdfast.clients.http import Answer
 from holdfast.observer.verdicts import Verdict
 from holdfast.profiles.model import Web
 from holdfast.scenario.incident import Judged
-from holdfast.stores.postgres.ledger import ReadBack
+from holdfast.stores.ledger import ReadBack
 from holdfast.web.certificates import Certificates, Shown
 from holdfast.web.ingress_nodes import Visits
 from holdfast.workloads.replacement import Taken

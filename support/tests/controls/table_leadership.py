@@ -10,9 +10,9 @@ from typing import Any
 from holdfast.faults.base import Injection
 from holdfast.observer.verdicts import Verdict
 from holdfast.scenario.incident import Judged
-from holdfast.stores.postgres.cluster import ClusterView
-from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
+from holdfast.stores.postgres.view import ClusterView
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.components.test_database_recovery import RETURN
@@ -29,15 +29,15 @@ _LEADER, _SYNCHRONOUS = (member.pod for member in DATABASE.members[:2])
 # ---------------------------------------------------------------- another leader
 
 
-def lost_copy() -> Failover:
+def lost_copy() -> PostgresFailover:
     """db-0 has led on timeline 4 when the fault came, which still lasts; the synchronous follower is left."""
     run = SimpleNamespace(marks={"before": 0.0, "after": 0.1}, to_suite_time=lambda _: float("inf"))
     traffic: Any = SimpleNamespace(run=run)
-    made = Failover(NO_WORLD, traffic, _LEADER, DATABASE, SETTINGS, remaining=_SYNCHRONOUS)
+    made = PostgresFailover(NO_WORLD, traffic, _LEADER, DATABASE, SETTINGS, remaining=_SYNCHRONOUS)
     return happened(made, injection=_INJECTION)
 
 
-def succession(by: str = "db-1", *, planned: bool = False) -> Failover:
+def succession(by: str = "db-1", *, planned: bool = False) -> PostgresFailover:
     """db-0 has led on timeline 4; since then this member has confirmed sales, on timeline 5."""
     made = customers.failover([replace(one, answered_by=by) for one in attempts(SALES, 5.0)])
     made.planned = planned

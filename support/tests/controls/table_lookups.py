@@ -11,9 +11,11 @@ from holdfast.autoscaler.autoscaler import GrowthRules
 from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.stores.leaders import Leader
 from holdfast.stores.postgres.backup import LatestBackup
-from holdfast.stores.postgres.cluster import ClusterView, Postgres
-from holdfast.stores.redis.cluster import CacheView, Redis, agrees_on_one_master
+from holdfast.stores.postgres.kind import PostgresStore
+from holdfast.stores.postgres.view import ClusterView
+from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.memory import Memory
+from holdfast.stores.redis.view import CacheView, agrees_on_one_master
 from holdfast.web.request_logs import CustomerRequests
 from holdfast.workloads.readiness import InternalAddresses
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK as ANSWER
@@ -31,21 +33,21 @@ _SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, sentinel=True)
 
 def _database(view: ClusterView) -> Leader:
     store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
-    asked = {name: partial(getattr(Postgres, name), store) for name in ("leadership", "unsettled", "risks")}
-    return Leader(fake(labelled=Postgres.labelled, **asked))
+    asked = {name: partial(getattr(PostgresStore, name), store) for name in ("leadership", "unsettled", "risks")}
+    return Leader(fake(labelled=PostgresStore.labelled, **asked))
 
 
 def _cache(view: CacheView) -> Leader:
     store: Any = fake(view=lambda: view, whole=lambda: agrees_on_one_master(2, 3), **_SERVERS)
-    asked = {name: partial(getattr(Redis, name), store) for name in ("leadership", "unsettled")}
-    return Leader(fake(labelled=Redis.labelled, **asked))
+    asked = {name: partial(getattr(RedisStore, name), store) for name in ("leadership", "unsettled")}
+    return Leader(fake(labelled=RedisStore.labelled, **asked))
 
 
 def _kept(*places: bool) -> Leader:
     """Servers of which some keep on disk what they have."""
     pods = [fake(name=f"redis-{number}", kept=kept) for number, kept in enumerate(places)]
     store: Any = fake(ready_pods=lambda: pods, _risk=lambda pod: "" if pod.kept else "keeps nothing on disk")
-    return Leader(fake(risks=partial(Redis.risks, store)))
+    return Leader(fake(risks=partial(RedisStore.risks, store)))
 
 
 def _behind(trouble: str) -> InternalAddresses:

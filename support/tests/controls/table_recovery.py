@@ -15,21 +15,20 @@ from holdfast.observer.downtime import Moment
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.recovery import Restarts, SystemHealth
 from holdfast.scenario.traffic import DIRECT, THROUGH
-from holdfast.stores.postgres.failover import SecondFailure
+from holdfast.stores.failover import SecondFailure
 from holdfast.stores.redis.durability import Value
 from holdfast.workloads.replacement import Deletion
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, SALES
 from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import Keepsakes
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, SHOP
 from support.tests.components.test_database_recovery import NOT_READY
-from support.tests.components.test_shop_views import DATABASE, POD, STATE
+from support.tests.components.test_shop_views import POD, STATE
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
 from support.tests.controls.customers import (
     FAULT,
     IN_EFFECT,
     INJECTION,
     NO_WORLD,
-    SETTINGS,
     attempts,
     customers,
     failover,
@@ -108,7 +107,7 @@ def way_back(away: float) -> Any:
 
 # ---------------------------------------------------------------- cold start, keepsakes
 
-STARTED = happened(ColdStart(NO_WORLD, customers([]), POD, DATABASE, SETTINGS))
+STARTED = ColdStart({})
 
 
 def started(where: str, well: Any, broken: Any, **beside: Any) -> Control:

@@ -15,12 +15,12 @@ from holdfast.base import waiting
 from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Deadline
-from holdfast.checks.cold_start import ColdStart
 from holdfast.kube import ApiError
 from holdfast.observer.verdicts import NEEDED
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Traffic
-from holdfast.stores.redis.cluster import agrees_on_one_master
+from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.stores.redis.view import agrees_on_one_master
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
@@ -80,7 +80,7 @@ class ControlWorld:
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
         self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
-        self.incident.__class__, self.incident.system = ColdStart, self.installation  # which is a failover, too
+        self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.remarks: list[str] = []
         self.subject = ""
         self._patches: list[Any] = []

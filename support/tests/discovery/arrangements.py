@@ -6,6 +6,7 @@ import json
 from collections.abc import Callable
 from typing import Any
 
+import holdfast.stores.postgres.managers.cnpg  # noqa: F401 (registers its kind)
 from support.tests.fakes.api_fake import FakeApi
 
 NS = "databases"

@@ -21,8 +21,8 @@ from holdfast.scenario import fault_injection
 from holdfast.scenario.workloads import Parts
 from holdfast.scenario.world import Things, World
 from holdfast.stores import leaders
-from holdfast.stores.postgres.failover import Failover
-from holdfast.stores.redis.cluster import Redis
+from holdfast.stores.failover import begin
+from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, shop
 
@@ -80,7 +80,7 @@ def test_a_cache_that_is_set_up_never_to_come_to_rest_breaks_the_promise(
     otherwise: dict[str, Any], ending: type[Exception]
 ) -> None:
     watcher = fake(**{"error": "", "followers": 2, "quorum": 2, "resolves_names": "yes", **otherwise})
-    cache = MagicMock(Redis, unsettled=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
+    cache = MagicMock(RedisStore, unsettled=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
     cache.name = "cache"
     with pytest.raises(ending, match=BLIND):
         fault_injection.injector(world_of(shop(), cache))
@@ -170,8 +170,7 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     world.installation.database = fake(
         labelled=True,
         leadership=lambda _: leaders.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
-        view=lambda _: fake(settings={}),
-        manager=fake(timing=lambda *_: fake(paused=False)),
+        failover_blocked=str,
     )
     return world
 
@@ -184,4 +183,4 @@ def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: p
 
 def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(Broken, match="It is not certain who leads"):
-        Failover.begin(flapping(monkeypatch))
+        begin(flapping(monkeypatch), "database")

@@ -12,11 +12,12 @@ from holdfast.faults.crashes import PodsKilled, ProcessesKilled, agent, ephemera
 from holdfast.faults.guards import Guards
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.scripts import PROCESS_1, Processes
+from holdfast.faults.scripts import PROCESS_1
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.report.outcome import scenario_outcome
 from holdfast.runner.needs import skip_if_told
+from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
 PLACE = Place("shop", "db-0", "postgres")
@@ -60,7 +61,7 @@ class Node(FakeCluster):
 
 
 def crash():
-    return ProcessesKilled(PLACE, [Processes.CACHE])
+    return ProcessesKilled(PLACE, [REDIS_SERVER])
 
 
 @pytest.mark.parametrize("shell", [PROCESS_1, NO_SHELL])

@@ -8,7 +8,6 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.faults.base import FaultRunner
-from holdfast.faults.divergence import DatabaseDiverged
 from holdfast.faults.guards import Guards
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch, InContainer, read_all
@@ -16,12 +15,15 @@ from holdfast.faults.nodes import ClusterPowerOff, NodeCutOff, NodePowerOff
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.roles import CacheMasterMove, DatabaseSwitchover, HandoverAsked, _is_suitable
-from holdfast.faults.scripts import DATABASE_MEMBER, Processes
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.observer import RedisAnswerError
 from holdfast.observer.run import ObserverError
+from holdfast.stores.postgres.cluster import SERVER
+from holdfast.stores.postgres.divergence import DatabaseDiverged
+from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
+from holdfast.stores.postgres.managers.patroni.switchover import DatabaseSwitchover, HandoverAsked
+from holdfast.stores.redis.switchover import CacheMasterMove, _is_suitable
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
 PLACE = Place("shop", "db-0", "postgres")
@@ -53,7 +55,7 @@ def test_the_intent_is_written_before_and_removed_after_the_fault() -> None:
     cluster.answer = stopping("T")  # type: ignore[assignment]
     marks = Marks(cluster)
     faults = runner(cluster)
-    injection = faults.inject(ProcessesFrozen([PLACE], DATABASE_MEMBER, 45), [marks])
+    injection = faults.inject(ProcessesFrozen([PLACE], (SUPERVISOR, SERVER), 45), [marks])
     assert cluster.mutations == ["create configmaps", "exec db-0", "exec db-0"]
     assert marks.seen == [("fault-1", 1), ("in-effect-1", 2)]  # around the one command that stops
     (intent,) = read_all(cluster.as_cluster())
@@ -80,7 +82,7 @@ def test_a_fault_that_took_long_to_inject_is_mended_so_much_later(monkeypatch: p
 def test_a_child_that_ended_while_its_parent_was_stopped_is_no_doubt_about_the_freeze() -> None:
     cluster = shop()
     cluster.answer = lambda pod, command: ExecResult("7 T\n8 Z\n" if "states" in command else "7\n8\n", "", 0)
-    proof = runner(cluster).inject(ProcessesFrozen([PLACE], DATABASE_MEMBER, 45), within=0.1).proof
+    proof = runner(cluster).inject(ProcessesFrozen([PLACE], (SUPERVISOR, SERVER), 45), within=0.1).proof
     assert "in state T" in proof
 
 
@@ -88,7 +90,7 @@ def test_a_freeze_that_did_not_happen_is_undone_and_told() -> None:
     cluster = shop()
     cluster.answer = stopping("S")  # type: ignore[assignment]
     with pytest.raises(FaultFailed, match="must stand still"):
-        runner(cluster).inject(ProcessesFrozen([PLACE], [Processes.SERVER], 45), within=0.1)
+        runner(cluster).inject(ProcessesFrozen([PLACE], [SERVER], 45), within=0.1)
     assert read_all(cluster.as_cluster()) == []
     assert "kill -CONT" in str(cluster.commands[-1][1])
 
@@ -101,7 +103,7 @@ def test_the_intent_stays_when_even_the_undoing_fails() -> None:
 
     cluster.answer = answer
     with pytest.raises(ApiError):
-        runner(cluster).inject(ProcessesFrozen([PLACE], [Processes.SERVER], 45), within=0.1)
+        runner(cluster).inject(ProcessesFrozen([PLACE], [SERVER], 45), within=0.1)
     assert len(read_all(cluster.as_cluster())) == 1
 
 
@@ -175,7 +177,7 @@ def test_halt_ends_every_open_fault_and_says_so() -> None:
     cluster, nodes = shop(), Nodes()
     cluster.answer = stopping("T")  # type: ignore[assignment]
     faults = runner(cluster)
-    faults.inject(ProcessesFrozen([PLACE], [Processes.SERVER], 45))
+    faults.inject(ProcessesFrozen([PLACE], [SERVER], 45))
     faults.inject(NodeCutOff(nodes, "three", 45), alongside=True)  # type: ignore[arg-type]
     told = halt(cluster.as_cluster(), OnPlatform(nodes))  # type: ignore[arg-type]
     assert len(told) == 2

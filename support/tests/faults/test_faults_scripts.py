@@ -8,6 +8,9 @@ from hamcrest import equal_to
 from holdfast.base.waiting import eventually
 from holdfast.faults import scripts
 from holdfast.faults.scripts import Processes
+from holdfast.stores.postgres.cluster import SERVER
+from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
+from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
 
 pytestmark = needs_root
@@ -38,21 +41,21 @@ def cache(tmp_path):
 
 
 def test_a_frozen_process_goes_on_by_itself(cache):
-    pids = [int(word) for word in cache.exec(scripts.freeze([Processes.CACHE], 4.0)).stdout.split()]
+    pids = [int(word) for word in cache.exec(scripts.freeze([REDIS_SERVER], 4.0)).stdout.split()]
     assert (states(cache, pids), cache.names(pids)) == ({"T"}, ["redis-server"])
     eventually(lambda _: states(cache, pids), equal_to({"S"}), 20.0, "the end that was armed before the stop")
 
 
 def test_a_frozen_process_is_let_go_on_at_once(cache):
-    pids = [int(word) for word in cache.exec(scripts.freeze([Processes.CACHE], 60.0)).stdout.split()]
+    pids = [int(word) for word in cache.exec(scripts.freeze([REDIS_SERVER], 60.0)).stdout.split()]
     assert states(cache, pids) == {"T"}
     assert cache.exec(scripts.resume()).returncode == 0
     assert states(cache, pids) == {"S"}
 
 
 def test_a_kill_ends_when_the_process_has(cache):
-    pids = found(cache, Processes.CACHE)
-    assert cache.exec(scripts.kill([Processes.CACHE])).returncode == 0
+    pids = found(cache, REDIS_SERVER)
+    assert cache.exec(scripts.kill([REDIS_SERVER])).returncode == 0
     assert states(cache, pids) <= {"gone", "Z"}
 
 
@@ -62,11 +65,11 @@ def test_a_whole_container_is_all_but_its_launcher(cache):
 
 
 @pytest.mark.parametrize("make", [scripts.kill, lambda which: scripts.freeze(which, 5.0)])
-@pytest.mark.parametrize("which", [Processes.SERVER, Processes.SUPERVISOR])
+@pytest.mark.parametrize("which", [SERVER, SUPERVISOR])
 def test_without_the_process_nothing_is_touched(cache, make, which):
-    told = cache.exec(make([Processes.CACHE, which]))
+    told = cache.exec(make([REDIS_SERVER, which]))
     assert (told.returncode, told.stderr.strip()) == (scripts.NO_PROCESS, f"no such process: {which}")
-    assert states(cache, found(cache, Processes.CACHE)) == {"S"}
+    assert states(cache, found(cache, REDIS_SERVER)) == {"S"}
 
 
 @pytest.mark.parametrize("port", [0, 8080])
@@ -89,7 +92,7 @@ def test_patroni_is_found_below_runit(tmp_path):
     (tmp_path / "patroni").write_text("import time; open('ready', 'w'); time.sleep(99)")
     runsv = f"{program(tmp_path, 'runsv', 'sh')} -c '{PYTHON} {tmp_path}/patroni postgres.yml; true' patroni"
     with container(tmp_path, "sh", "-c", f"({runsv}; true) & wait") as running:
-        (name,) = running.names(found(running, Processes.SUPERVISOR))
+        (name,) = running.names(found(running, SUPERVISOR))
     assert name.startswith("python")
 
 

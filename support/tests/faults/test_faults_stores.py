@@ -9,7 +9,8 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.stores import CacheEmptied, LockHeld
+from holdfast.stores.postgres.lock import LockHeld
+from holdfast.stores.redis.faults import CacheEmptied
 
 CLUSTER: Any = None  # neither asks it
 

@@ -21,11 +21,12 @@ from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.scripts import DATABASE_MEMBER, Processes
 from holdfast.kube.errors import Unreachable, error_for
 from holdfast.profiles import Profile
 from holdfast.profiles.differences import Lacks
 from holdfast.runner.equipment import guards_of, open_fault_session
+from holdfast.stores.postgres.cluster import SERVER
+from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.faults_fakes import Sweep
 from support.tests.fakes.shop_profile import SHOP
@@ -91,7 +92,7 @@ def deleted(pod: str = "db-0", namespace: str = NS) -> Fault:
 
 
 def frozen(*numbers: int, seconds: float = 45) -> Fault:
-    return ProcessesFrozen([place(number) for number in numbers], [Processes.SERVER], seconds)
+    return ProcessesFrozen([place(number) for number in numbers], [SERVER], seconds)
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
@@ -201,7 +202,7 @@ CASES = [
     Case(
         "one of two places elsewhere",
         "not in other",
-        fault=ProcessesFrozen([place(0), place(1, "other")], [Processes.SERVER], 9),
+        fault=ProcessesFrozen([place(0), place(1, "other")], [SERVER], 9),
     ),
     # The cluster
     Case("another context", "under the context test only", context="production"),
@@ -213,7 +214,7 @@ CASES = [
     # Rights, asked beforehand
     Case("may not delete", "may not delete pods", forbid("delete", "pods")),
     Case("may not run commands", "may not create pods/exec", forbid("create", "pods/exec"), frozen(0)),
-    Case("may not kill", "pods/exec", forbid("create", "pods/exec"), ProcessesKilled(place(0), DATABASE_MEMBER)),
+    Case("may not kill", "pods/exec", forbid("create", "pods/exec"), ProcessesKilled(place(0), (SUPERVISOR, SERVER))),
     Case("may not write intents", "may not create configmaps", forbid("create", "configmaps")),
     Case("may not strike out intents", "may not delete configmaps", forbid("delete", "configmaps")),
     Case("may not show life", "may not create leases", forbid("create", "leases")),

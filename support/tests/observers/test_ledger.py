@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from holdfast.observer.agent.ledger_ids import note, read_note
 from holdfast.observer.attempts import Attempt, Outcome
-from holdfast.observer.ledger import StoredRow, compare, row_of_cache, row_of_sale, row_of_table
+from holdfast.observer.ledger import StoredRow, compare, row_of_item, row_of_note, row_of_table
 
 LEDGER = "r7"
 
@@ -30,7 +30,7 @@ def attempts(number: int, outcome: Outcome = "ok", begin: int = 0) -> list[Attem
 
 def stored(found: list[Attempt]) -> list[StoredRow]:
     rows = [
-        row_of_sale(str(note(LEDGER, "sale", one.seq, "ring", "1")), LEDGER, "ring", 1, {"total": "825.00"})
+        row_of_item(str(note(LEDGER, "sale", one.seq, "ring", "1")), LEDGER, "ring", 1, {"total": "825.00"})
         for one in found
     ]
     return [row for row in rows if row]
@@ -54,7 +54,7 @@ def test_every_planted_fault_is_found() -> None:
     for seq in altered_total:
         rows[seq] = replace(rows[seq], facts=rows[seq].facts | {"total": "1.00"})  # type: ignore[operator]
     for seq in altered_item:
-        changed = row_of_sale(str(note(LEDGER, "sale", seq, "ring", "1")), LEDGER, "brooch", 1)
+        changed = row_of_item(str(note(LEDGER, "sale", seq, "ring", "1")), LEDGER, "brooch", 1)
         assert changed
         rows[seq] = changed
     phantoms = stored(refused[:3]) + stored(attempts(2, begin=9000))  # surely refused, and never asked for
@@ -97,14 +97,12 @@ def test_rows_of_the_probes_own_table_are_checked_against_their_content() -> Non
 def test_keys_of_the_cache_are_checked_against_their_content() -> None:
     good = note(LEDGER, "cache", 7, "row 000007")
     made = [Attempt("cache", 7, 0, 0, 1, "ok", checksum=good.checksum)]
-    row = row_of_cache("hf:r7:cache:000007", str(good), LEDGER)
+    row = row_of_note(LEDGER, "cache", 7, str(good))
     assert row
     assert compare(made, [row], "redis-1").clean
-    other = row_of_cache("hf:r7:cache:000007", str(note(LEDGER, "cache", 8, "row 000008")), LEDGER)
+    other = row_of_note(LEDGER, "cache", 7, str(note(LEDGER, "cache", 8, "row 000008")))
     assert other
     assert compare(made, [other], "redis-1").altered == ["cache-000007"]
-    assert row_of_cache("hf:r7:cache:000007", None, LEDGER) is None
-    assert row_of_cache("hf:r8:cache:000007", str(good), LEDGER) is None
 
 
 def test_notes_come_back_as_they_went() -> None:
@@ -112,4 +110,4 @@ def test_notes_come_back_as_they_went() -> None:
     assert str(made).startswith("lg:r7:c2:000117:")
     assert read_note(str(made)) == made
     assert read_note("a ring for lg:r7") is None
-    assert row_of_sale(str(made), "r8", "ring", 1) is None
+    assert row_of_item(str(made), "r8", "ring", 1) is None

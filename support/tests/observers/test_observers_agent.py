@@ -14,7 +14,9 @@ from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.agent.probes import Probe, probe_from
 from holdfast.observer.agent.result import Result
 from holdfast.observer.agent.sql import Account, Connection, Late
-from holdfast.observer.plan import CacheProbe, DirectProbe, HttpProbe, Sign, WriteProbe, read_probe
+from holdfast.observer.plan import HttpProbe, Sign, StoreProbe, WriteProbe
+from holdfast.stores.postgres.writer import DirectProbe
+from holdfast_examples.jewelry_shop.binding.customers import read_probe
 from support.tests.fakes.observers_fakes import NOBODY, Talk, cut, http, played, silent
 
 REFUSED = (Sign(400, 499), Sign(503, 503, "outcome", "not_done"))
@@ -202,7 +204,15 @@ def redis(answers: Mapping[str, str]) -> Talk:
 def test_what_a_cache_write_comes_to(answers: Mapping[str, str], outcome: str) -> None:
     def make(port: int) -> Probe:
         watchers = [f"127.0.0.1:{NOBODY}", f"127.0.0.1:{port}"]  # one watcher is lost with its machine
-        return probe_from(CacheProbe("cache", 20, watchers, "mymaster", "secret", "r7", within=0.3).spec())
+        return probe_from(
+            StoreProbe(
+                "holdfast.stores.redis.probe",
+                "cache",
+                20,
+                "r7",
+                {"watchers": watchers, "master": "mymaster", "password": "secret", "within": 0.3},
+            ).spec()
+        )
 
     assert attempted(make, redis(answers)).outcome == outcome
 

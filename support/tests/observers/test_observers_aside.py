@@ -14,7 +14,8 @@ import pytest
 
 from holdfast.observer.agent.probe_process import ProbeProcess, probe_or_subprocess
 from holdfast.observer.agent.probes import HttpProbe
-from holdfast.observer.plan import DirectProbe, read_probe
+from holdfast.stores.postgres.writer import DirectProbe
+from holdfast_examples.jewelry_shop.binding.customers import read_probe
 
 _NOBODY_S = 5.0  # seconds that an attempt may take in which nobody answers
 
@@ -79,4 +80,4 @@ def test_what_does_not_compute_is_made_here() -> None:
 
 def test_a_plan_that_cannot_be_executed_is_refused_at_once() -> None:
     with pytest.raises(KeyError):
-        probe_or_subprocess({"kind": "direct", "name": "x", "rate": 1})
+        probe_or_subprocess({"kind": "holdfast.stores.postgres.probe", "own_process": True, "name": "x", "rate": 1})

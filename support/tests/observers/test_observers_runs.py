@@ -16,7 +16,8 @@ from holdfast.observer.agent.runs import Runs
 from holdfast.observer.agent.server import Server
 from holdfast.observer.agent.web import exchange
 from holdfast.observer.attempts import Journal
-from holdfast.observer.plan import CacheProbe, DirectProbe, HttpProbe, ProbePlan, ProbeSpec, WriteProbe
+from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, StoreProbe, WriteProbe
+from holdfast.stores.postgres.writer import DirectProbe
 from support.tests.fakes.observers_fakes import NOBODY, http, played, silent
 
 
@@ -147,7 +148,13 @@ def test_no_password_is_ever_written_into_the_lines(tmp_path: Path) -> None:
         runs = Runs(tmp_path)
         specs: list[ProbeSpec] = [
             DirectProbe("direct", 20, "127.0.0.1", "u", "top-secret", "d", "r7", port=port, connect_s=0.1),
-            CacheProbe("cache", 20, [f"127.0.0.1:{port}"], "mymaster", "top-secret", "r7", within=0.1),
+            StoreProbe(
+                "holdfast.stores.redis.probe",
+                "cache",
+                20,
+                "r7",
+                {"watchers": [f"127.0.0.1:{port}"], "master": "mymaster", "password": "top-secret", "within": 0.1},
+            ),
             WriteProbe(
                 "sale",
                 20,

@@ -19,12 +19,13 @@ from holdfast.faults.pods import PodDeleted, PodsEvicted
 from holdfast.faults.policies import PartsCutOff
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
-from holdfast.faults.scripts import DATABASE_MEMBER, Processes
 from holdfast.faults.sizes import SizeSet
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.rbac import Permission
 from holdfast.profiles import Profile, load_profile
 from holdfast.runner import rbac
+from holdfast.stores.postgres.cluster import SERVER
+from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 
@@ -48,8 +49,8 @@ FAULTS: list[Fault] = [
     PodDeleted(SYSTEM, "one", by_force=True),
     PodsEvicted(SYSTEM, ["one"]),
     PodsKilled(SYSTEM, ["one"]),
-    ProcessesFrozen([PLACE], [Processes.SERVER], 9),
-    ProcessesKilled(PLACE, DATABASE_MEMBER),
+    ProcessesFrozen([PLACE], [SERVER], 9),
+    ProcessesKilled(PLACE, (SUPERVISOR, SERVER)),
     Released(SYSTEM, "django", {}, "version 2.0.0", 9),
     SizeSet(SYSTEM, "django", 3),
     PartsCutOff([PLACE], {}, [], {}, [], 9),

@@ -12,6 +12,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.settings import settings_from
 from holdfast.profiles import known_profiles, load_profile, model
+from holdfast.stores.postgres.section import PostgresSection
 
 
 def test_what_is_not_set_has_its_usual_value() -> None:
@@ -113,7 +114,7 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
         ("secret: orders-db-credentials/password, ", "", ["postgres.orders.account lacks 'secret': <secret>/<key>"]),
         ("promises: [postgres]", "own: {oven: 1}\npromises: [postgres]", ["reads 'oven'"]),
         ("promises: [postgres]", "promises: x\nquotas: {}", ["2 mistakes", "promises", "Did you mean 'quota'?"]),
-        ("promises: [postgres]", "promises: []", ["promises: ", "such as [postgres]"]),
+        ("promises: [postgres]", "promises: []", ["promises: ", "such as [web]"]),
         ("promises: [postgres]", "promises: [postgres, redis]", ["promises names redis, but the profile has no"]),
         ("namespace: databases", "namespace: My Databases", ["cluster.namespace: "]),
         ("replicas: 3", "port: 65536", ["postgres.orders.port: ", "65535"]),
@@ -136,7 +137,7 @@ def test_every_mistake_is_told_with_what_belongs_there(tmp_path: Path, old: str,
 def test_what_can_mean_only_one_thing_is_understood() -> None:
     assert model.Web(url="https://example.org/").host == "example.org"
     assert model.Workload.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
-    operated = model.Postgres.model_validate({"cnpg": {"cluster": "orders"}, "account": {"secret": "a/b"}})
+    operated = PostgresSection.model_validate({"cnpg": {"cluster": "orders"}, "account": {"secret": "a/b"}})
     assert list(operated.services) == ["orders-rw"]
 
 

@@ -12,8 +12,9 @@ from holdfast.report.outages import Outage
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.traffic import CACHE
 from holdfast.scenario.world import Things
-from holdfast.stores.postgres.failover import Failover
-from holdfast.stores.redis.failover import MasterFailover, demand_writes_again
+from holdfast.stores.failover import demand_writes_again
+from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import CacheWriters
 from support.tests.components import test_shop_views as views
 from support.tests.components.test_incident import seen_by
@@ -51,7 +52,7 @@ def test_a_late_copy_is_not_told_as_a_refused_write(refused: float, uncopied: fl
         demand_writes_again(lost_master(refused, uncopied).world, "cache", 30)
 
 
-@pytest.mark.parametrize("kind", [Failover, MasterFailover])
+@pytest.mark.parametrize("kind", [PostgresFailover, MasterFailover])
 def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any, kind: Any) -> None:  # noqa: F811
     cluster = world.installation.cluster
     cluster.put("nodes", machine("one") | {"spec": {"unschedulable": True}})

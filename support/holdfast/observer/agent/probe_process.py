@@ -79,7 +79,7 @@ class ProbeProcess:
 
 def probe_or_subprocess(spec: Mapping[str, Any]) -> Probe:
     """The probe for a spec; CPU-heavy ones run in a subprocess. Raises ValueError or KeyError for a bad spec."""
-    return ProbeProcess(spec) if spec.get("kind") == "direct" else probe_from(spec)
+    return ProbeProcess(spec) if spec.get("own_process") else probe_from(spec)
 
 
 async def _serve() -> None:

@@ -2,28 +2,25 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
+import re
+import sys
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
+from functools import cache
+from importlib import import_module
+from importlib.machinery import SourceFileLoader
+from pathlib import Path
+from types import ModuleType
 from typing import Any, Protocol
 
-import psycopg
-
 from .ledger_ids import Note, note
-from .resp import Redis, Refused, master_named_by
 from .result import Result
-from .sql import Account, Connection, Late
 from .web import Line, Reply, exchange
 
+_INSTALLED_AS = "holdfast.observer.agent"  # how a store's probe imports this package
 _HIGHEST_RATE = 200.0  # attempts per second of one probe; above, the observer would be the load
 _MOST_IN_FLIGHT = 1200  # rate x deadline of one probe: so many attempts may hang at once, each a few kilobytes
-_NOT_SENT = "the connection is busy with the attempt before: nothing sent"
-# The table itself says who stores a row and on which timeline: each kind of database knows its members otherwise.
-_INSERT = """
-INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES (%s, %s, %s, %s, %s)
-RETURNING member, timeline"""
-_CONNECTION_ENDED = ("08", "57P")  # classes of SQLSTATE in which a statement may have been applied all the same
 
 
 class Probe(Protocol):
@@ -164,159 +161,57 @@ class WriteProbe(_Base):
         return Result("fail" if refused else "info", _short(reply, asked), reply.status, instance=instance)
 
 
-class DirectProbe(_Base):
-    """One row into a table of the suite's own; on a new connection, or on one that is kept until it breaks."""
+class LedgerProbe(_Base):
+    """The base of a store's writer: each attempt stores `note(seq)`, by which the ledger finds it again."""
 
-    def __init__(self, spec: Mapping[str, Any]) -> None:
-        self._connect_s = float(spec.get("connect_s", 1.0))  # seconds until connected
-        self._statement_s = float(spec.get("statement_s", 2.0))  # seconds until confirmed
-        super().__init__(spec, self._connect_s + self._statement_s)
-        self._ledger, self._insertion = str(spec["ledger"]), _INSERT.format(table=spec["table"])
-        names = ("user", "password", "database")
-        self._account = Account(str(spec["host"]), int(spec["port"]), *(str(spec[name]) for name in names))
-        self._kept = bool(spec.get("kept"))
-        self._connection: Connection | None = None
-        self._turn = asyncio.Lock()
+    def __init__(self, spec: Mapping[str, Any], within: float) -> None:
+        super().__init__(spec, within)
+        self.ledger = str(spec["ledger"])
 
-    def intent(self, seq: int) -> Mapping[str, Any]:
-        return {"checksum": self._note(seq).checksum}
+    def payload(self, seq: int) -> str:
+        """The content that the note's checksum covers; plain text, so that a person can read it."""
+        return f"row {seq:06d}"
 
-    def _note(self, seq: int) -> Note:
-        return note(self._ledger, self.name, seq, _payload(seq))
-
-    async def attempt(self, seq: int) -> Result:
-        if not self._kept:
-            return await self._on_new(seq)
-        try:
-            async with asyncio.timeout(self.within):
-                await self._turn.acquire()
-        except TimeoutError:
-            return Result("fail", _NOT_SENT)
-        try:
-            return await self._on_kept(seq)
-        finally:
-            self._turn.release()
-
-    async def _on_new(self, seq: int) -> Result:
-        connection = await self._connect()
-        if isinstance(connection, Result):
-            return connection
-        try:
-            return await self._insert(connection, seq)
-        finally:
-            connection.close()
-
-    async def _on_kept(self, seq: int) -> Result:
-        if self._connection is None:
-            connection = await self._connect()
-            if isinstance(connection, Result):
-                return connection
-            self._connection = connection
-        result = await self._insert(self._connection, seq)
-        if result.outcome != "ok":
-            self.close()
-        return result
-
-    async def _connect(self) -> Connection | Result:
-        try:
-            return await Connection.open(self._account, self._connect_s, self._statement_s)
-        except (psycopg.Error, OSError) as error:  # TimeoutError is an OSError
-            return Result("fail", f"not connected: {_first_line(error) or 'time is over'}")
-
-    async def _insert(self, connection: Connection, seq: int) -> Result:
-        values = (self._ledger, self.name, seq, _payload(seq), self._note(seq).checksum)
-        try:
-            _, rows = await connection.ask(self._insertion, values, self._statement_s)
-        except Late as error:
-            return Result("info", str(error))
-        except psycopg.Error as error:
-            state = error.sqlstate or ""
-            known = bool(state) and not state.startswith(_CONNECTION_ENDED)
-            return Result("fail" if known else "info", f"{state} {_first_line(error)}".strip())
-        return Result("ok", answered_by=str(rows[0][0]), timeline=str(rows[0][1]))
-
-    def close(self) -> None:
-        if self._connection is not None:
-            self._connection.close()
-            self._connection = None
-
-
-class CacheProbe(_Base):
-    """SET and WAIT for one copy, on the master that a watcher names; asked anew for each attempt."""
-
-    def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 3.0)  # seconds; three watchers of 1 s each may have to be asked
-        self._ledger = str(spec["ledger"])
-        self._watchers: list[str] = list(spec["watchers"])
-        self._master = str(spec["master"])
-        self._password = str(spec.get("password", ""))
-        self._watcher_password = str(spec.get("watcher_password", ""))
+    def note(self, seq: int) -> Note:
+        """The ledger id of one attempt."""
+        return note(self.ledger, self.name, seq, self.payload(seq))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
-        return {"checksum": self._note(seq).checksum}
-
-    def _note(self, seq: int) -> Note:
-        return note(self._ledger, self.name, seq, _payload(seq))
-
-    async def attempt(self, seq: int) -> Result:
-        end = asyncio.get_running_loop().time() + self.within
-        try:
-            async with asyncio.timeout_at(end):
-                host, port = await master_named_by(self._watchers, seq, self._master, self._watcher_password)
-                connection = await Redis.connect(host, port, self._password)
-        except (OSError, EOFError, TimeoutError, Refused) as error:
-            return Result("fail", f"not connected: {str(error) or 'time is over'}")
-        try:
-            return await self._write(connection, seq, end, _short_name(host))
-        finally:
-            connection.close()
-
-    async def _write(self, connection: Redis, seq: int, end: float, master: str) -> Result:
-        key, accepted = f"hf:{self._ledger}:{self.name}:{seq:06d}", False
-        try:
-            async with asyncio.timeout_at(end):
-                await connection.ask("SET", key, str(self._note(seq)), "EX", "3600")  # an hour, then it goes by itself
-                accepted = True
-                copies = int(await connection.ask("WAIT", "1", "500"))  # one follower within 500 ms
-        except Refused as error:
-            return Result("info" if accepted else "fail", str(error), answered_by=master)
-        except (OSError, EOFError, TimeoutError) as error:
-            return Result("info", str(error) or "time is over", answered_by=master)
-        return Result("ok" if copies else "uncopied", answered_by=master)
+        return {"checksum": self.note(seq).checksum}
 
 
-_KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {
-    "http": HttpProbe,
-    "write": WriteProbe,
-    "direct": DirectProbe,
-    "cache": CacheProbe,
-}
+_KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {"http": HttpProbe, "write": WriteProbe}
 
 
 def probe_from(spec: Mapping[str, Any]) -> Probe:
     """The probe that a plan describes. Raises ValueError or KeyError with what is wrong."""
-    kind = _KINDS.get(str(spec.get("kind")))
+    name = str(spec.get("kind"))
+    kind = _KINDS.get(name) or _of_store(name)
     if kind is None:
         raise ValueError(f"there is no probe {spec.get('kind')!r}; there are {', '.join(_KINDS)}")
     return kind(spec)
 
 
-def _payload(seq: int) -> str:
-    return f"row {seq:06d}"  # plain text, so that a person can read the table
+@cache
+def _of_store(module: str) -> Callable[[Mapping[str, Any]], Probe] | None:
+    """PROBE of a store's `probe.py`. In the pod that file is mounted beside this one, under its module's name."""
+    if not re.fullmatch(r"[\w.]+\.probe", module):
+        return None
+    if __package__ == _INSTALLED_AS:
+        return getattr(import_module(module), "PROBE", None)
+    mounted = Path(__file__).with_name(f"{module}.py")
+    if not mounted.exists():
+        return None
+    sys.modules.setdefault(_INSTALLED_AS, sys.modules[str(__package__)])
+    loaded = sys.modules[module] = ModuleType(module)
+    SourceFileLoader(module, str(mounted)).exec_module(loaded)
+    return getattr(loaded, "PROBE", None)
 
 
 def _short(reply: Reply, asked: str) -> str:
     """A refusal without the id of its request, so that equal ones can be counted together."""
     told = reply.body.replace(asked.encode(), b"...")[:150]  # characters that tell its reason
     return told.decode(errors="replace").strip() or f"status {reply.status}"
-
-
-def _short_name(host: str) -> str:
-    return host if host.replace(".", "").isdigit() else host.split(".", 1)[0]
-
-
-def _first_line(error: BaseException) -> str:
-    return str(error).strip().split("\n", 1)[0]
 
 
 def _at(told: Any, place: str) -> Any:

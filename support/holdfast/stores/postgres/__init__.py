@@ -1,0 +1,1 @@
+"""PostgreSQL, alone or under a failover manager."""

@@ -11,6 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.kube import NotFound
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.installation import Installation
+from holdfast.stores.postgres.cluster import postgres_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,9 +39,9 @@ class LatestBackup(Agreement):
 
 def read_latest(system: Installation) -> LatestBackup:
     """Raises Unknown when the profile does not say who makes backups."""
-    backup = system.database.entry.backup
+    backup = postgres_of(system).entry.backup
     if backup is None:
-        raise Unknown(f"the profile does not say who makes backups of the {system.database.name} (key `backup`)")
+        raise Unknown(f"the profile does not say who makes backups of the {postgres_of(system).name} (key `backup`)")
     agreed = timedelta(hours=backup.at_most_hours)
     try:
         status = system.cluster.get("cronjobs", backup.cronjob, system.namespace).get("status", {})

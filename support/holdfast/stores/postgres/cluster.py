@@ -4,37 +4,35 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any, cast
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.sql import Account, QuestionFailed, Row, SqlClient
-from holdfast.faults.scripts import DATABASE_MEMBER, SERVER_ALONE
+from holdfast.faults.base import Fault
+from holdfast.faults.scripts import Processes
 from holdfast.profiles import model
+from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.stores.access import Access, shut_out
-from holdfast.stores.leaders import Leadership
 from holdfast.stores.postgres import authentication, durability
 from holdfast.stores.postgres.manager import Manager
-from holdfast.stores.postgres.managers.cnpg import CloudNativePG
-from holdfast.stores.postgres.managers.patroni import Patroni
-from holdfast.stores.postgres.settings import is_synchronous
+from holdfast.stores.postgres.section import MANAGERS, PostgresSection
+from holdfast.stores.postgres.settings import PAUSED, is_synchronous
 from holdfast.stores.postgres.table import OwnTable, table_in
 from holdfast.stores.postgres.view import (
     ClusterView,
     Member,
-    agrees_on_one_leader,
     asynchrony_in,
     disputes_in,
     follow_one_leader,
     gaps_in,
     synchronous_in,
 )
+from holdfast.stores.store import LOOK_S, Leadership, Store
 
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Installation
-
-__all__ = ["ClusterView", "Member", "Postgres", "agrees_on_one_leader", "follow_one_leader"]
-
+SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')  # postmaster first: it starts no further child
+_HISTORY = 3  # changes of the primary that a diagnosis lists
+_SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = %s"
 _ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
 
 _REPLICATION = """
@@ -51,18 +49,22 @@ SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver)
 """
 
 
-class Postgres(Workload):
+class Postgres(Store):
     """One PostgreSQL of the profile, as its members, its supervisor's records and its Services tell of it."""
 
-    entry: model.Postgres
-    labelled = True  # see Led
+    entry: PostgresSection
+    labelled = True
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self.processes = DATABASE_MEMBER if self.entry.patroni else SERVER_ALONE
-        self._access = Access(
-            self, self.entry.port, "port", "", [self.entry.patroni.port] if self.entry.patroni else []
-        )
+        beside = [self.entry.manager_port] if self.entry.manager_port else []
+        self._access = Access(self, self.entry.port, "port", "", beside)
+
+    @classmethod
+    def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
+        """Its manager's first, so that this does not see the server stop."""
+        key = cast(PostgresSection, entry).manager
+        return (*(MANAGERS[key].processes if key else ()), SERVER)
 
     @property
     def _reader(self) -> model.Account:
@@ -90,19 +92,17 @@ class Postgres(Workload):
 
     @cached_property
     def manager(self) -> Manager:
-        """Who fails it over. Raises Unknown when the profile does not say."""
-        if self.entry.cnpg:
-            return CloudNativePG(self)
-        if self.entry.patroni:
-            return Patroni(self, self.entry.patroni)
-        raise Unknown(f"the profile does not say what fails {self.name} over (key `patroni` or `cnpg`)")
+        """What fails it over. Raises Unknown when the profile does not say."""
+        if not self.entry.manager:
+            raise Unknown(f"the profile does not say what fails {self.name} over (key {' or '.join(MANAGERS)})")
+        return MANAGERS[self.entry.manager].open(self, self.entry.failover)
 
     @property
-    def roles(self) -> model.Roles:
-        """How its members are labelled. Raises Unknown when nobody fails it over."""
+    def roles(self) -> tuple[str, str, str]:
+        """The role label, and its values on the primary and on a replica. Raises Unknown when nobody fails it over."""
         if self.entry.failover is None:
             raise Unknown(f"nobody fails {self.name} over, so its members have no roles")
-        return self.entry.failover
+        return self.entry.failover.roles
 
     @property
     def leader_address(self) -> str:
@@ -124,7 +124,7 @@ class Postgres(Workload):
 
     def problems(self, deadline: Deadline) -> list[str]:
         """See Component: one leader that everybody agrees on, and all others follow it, as they are set to."""
-        found = super().problems(deadline)
+        found = Workload.problems(self, deadline)
         if self.entry.failover is None:
             return found
         view = self.view(deadline)
@@ -140,7 +140,8 @@ class Postgres(Workload):
         """See Led. A copy is synchronous, and no write is confirmed before that one has it."""
         view = self.view(deadline)
         gaps = [*gaps_in(view, self.entry.least - 1), *asynchrony_in(view), *view.careless]
-        return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps)
+        leader = view.leader.pod if view.leader else None
+        return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline)
 
     def risks(self, deadline: Deadline) -> list[str]:
         """See Led. Every member's settings count, since each may lead next. Raises Unknown when they cannot be read."""
@@ -200,7 +201,7 @@ class Postgres(Workload):
             sync_follower=self._synchronous(lambda: replication),
             replication=replication,
             settings=self.settings(),
-            leader_label=self.roles.leader,
+            leader_label=self.roles[1],
             careless=self._careless(address),
             behind=behind,
         )
@@ -212,6 +213,41 @@ class Postgres(Workload):
     def history(self) -> list[list[Any]]:
         """The recorded changes of leadership: timeline, position, reason, time, new leader."""
         return self.manager.history()
+
+    def synchronous(self) -> list[str]:
+        """The synchronous replicas."""
+        return list(filter(None, self.sync_follower().split(",")))
+
+    def evictable(self) -> list[Pod]:
+        """Only replicas, the synchronous one last: moving the primary costs seconds, which is another promise."""
+        waited_for = self.synchronous()
+        return sorted(self.followers(), key=lambda pod: pod.name in waited_for)
+
+    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """As its manager does it."""
+        return self.manager.handover(leader, candidate, awaited=awaited)
+
+    def data_folders(self, pod: Pod) -> list[str]:
+        """The data directory, and the write-ahead log in it."""
+        folder = str(self.sql.value(pod.ip, "SELECT current_setting('data_directory') AS folder"))
+        return [folder, f"{folder}/pg_wal"]
+
+    def seconds_of(self, setting: str) -> float:
+        """A setting of the primary whose unit is milliseconds, in seconds."""
+        return float(self.sql.value(self.leader_address, _SECONDS, [setting]))
+
+    def failover_blocked(self) -> str:
+        """A manager that is paused."""
+        return PAUSED if self.manager.timing(self.view(Deadline(LOOK_S)).settings, self.system.clients()).paused else ""
+
+    def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
+        """Raises Unknown when the manager's settings cannot be read."""
+        if not (live := self.settings()):
+            raise Unknown("the live settings of the failover cannot be read")
+        settings = self.manager.timing(live, self.system.clients())
+        history = [" ".join(map(str, entry[:5])) for entry in self.history()[-_HISTORY:]]
+        seen = [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
+        return [*seen, f"history: {'; '.join(history) or 'no change of leadership yet'}"], settings.blame(limit)
 
     def _sql_as(self, kept: model.Account, port: int = 0, database: str = "") -> SqlClient:
         account = Account(kept.user, self.system.secret(kept.secret), database or kept.database)
@@ -247,7 +283,7 @@ class Postgres(Workload):
         return members
 
     def _member(self, pod: Pod, deadline: Deadline) -> Member:
-        label = pod.labels.get(self.roles.role_label, "")
+        label = pod.labels.get(self.roles[0], "")
         names, unsaid = self.manager.named_by(pod, deadline.left(at_most=_ASK_S) or _ASK_S)
         try:
             own = self.sql.ask(pod.ip, _OWN_VIEW, within=_ASK_S)[0]
@@ -300,3 +336,8 @@ class Postgres(Workload):
             )
             raise shut_out(self.name, seen, authentication.filled(remedy, self._reader))
         return found
+
+
+def postgres_of(system: Installation) -> Postgres:
+    """The database of a scenario whose sentences are PostgreSQL's own."""
+    return cast(Postgres, system.database)

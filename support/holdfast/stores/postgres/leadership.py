@@ -1,21 +1,17 @@
-"""Who led a PostgreSQL around an incident: whether another member took over, and whether two ever led at once."""
+"""Whether another member of a PostgreSQL took over, by confirmations and by the manager's history."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.observer.overlap import Seen, judge_overlap, terms
-from holdfast.observer.run import ProbeRun
-from holdfast.scenario.incident import Judged, keeps_the_promise
-from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.world import World
-from holdfast.stores.postgres import ledger, rejoin
-from holdfast.stores.postgres.failover import Failover
+from holdfast.base.waiting import Deadline
+from holdfast.stores.postgres.cluster import postgres_of
 
-_WATCHED_S = 20.0  # seconds in which no second leader may appear once all is calm: a lease, the longest way to lead
+if TYPE_CHECKING:
+    from holdfast.stores.postgres.failover import PostgresFailover
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,20 +50,20 @@ class Change:
         return f"{self.before}, then {', '.join(self.others) or 'nobody else'}; history: {self.history}"
 
 
-def changes(incident: Failover) -> Callable[[Deadline], Change]:
-    """Looks at the change of the leader, as soon as customers were served for good after the fault."""
-    incident.settle(incident.bar.seconds)
+def changes(incident: PostgresFailover) -> Callable[[Deadline], Change]:
+    """Looks at the change of the primary, as soon as writes are confirmed for good after the fault."""
+    incident.promotion_time(None)
     return lambda deadline: read_change(incident, deadline)
 
 
-def read_change(incident: Failover, deadline: Deadline) -> Change:
+def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
     """What confirmations, the members themselves, and the history tell."""
     before, others = incident.leader.name, {one.answered_by for one in incident.taken_over()}
     causes = incident.settings.blame(incident.settings.takeover().seconds - 1)
     seen = Change(before, sorted(others - {before}), history_entry(incident), causes)
     if not incident.planned:
         return seen
-    view = incident.system.database.view(deadline)
+    view = postgres_of(incident.system).view(deadline)
     leads = view.leader.name if view.leader else ""
     steps = view.timeline - incident.before.timeline
     return replace(seen, leads=leads or "nobody", steps=steps, proof=incident.injection.proof)
@@ -89,57 +85,10 @@ def is_led_by_another() -> ComplaintMatcher[Change]:
     return without_complaints("another leader, and an entry in the history with time, reason and name", complaints)
 
 
-def history_entry(incident: Failover) -> HistoryEntry:
+def history_entry(incident: PostgresFailover) -> HistoryEntry:
     """The entry that ends the timeline of before."""
-    for entry in incident.system.database.history():
+    for entry in postgres_of(incident.system).history():
         if int(entry[0]) >= incident.before.timeline:
             words = [str(word) for word in entry]
             return HistoryEntry(True, *(words[place] if len(words) > place else "" for place in (2, 3, 4)))
     return HistoryEntry(False)
-
-
-def doubled(world: World) -> list[str]:
-    """Every sign of a second leader since the fault: by confirmations, by timelines, and by a look of some seconds."""
-    incident = Failover.of(world)
-    judged = judge_one_at_a_time(incident)
-    found = list(keeps_the_promise("one member at a time").complaints(judged))
-    found += turns(incident) if incident.once else []
-    rejoin.await_rejoin(world, world.suite.limits.rejoin)
-    try:
-        rejoin.demand_no_second_leader(world, _WATCHED_S)
-    except Broken as second:
-        found.append(str(second).replace("\n", " "))
-    return found
-
-
-def judge_one_at_a_time(incident: Failover) -> Judged:
-    """Whether at any moment two members confirmed, by the member and timeline stored with each confirmation."""
-    incident.traffic.stop_all()
-    found = terms([_seen_by(run, incident.traffic) for run in (incident.traffic.run, *incident.traffic.others)])
-    figures = [("term", str(term)) for term in found]
-
-    def nothing_lost() -> bool:
-        read = ledger.read_at_leader(incident)
-        return bool(read.verdicts) and not any(one.lost for one in read.verdicts)
-
-    judged = Judged(judge_overlap(found, nothing_lost), incident.synchrony(), figures)
-    return judged.attach("Who confirmed when")
-
-
-def _seen_by(run: ProbeRun, traffic: Traffic) -> Seen:
-    attempts = traffic.named(run.attempts())
-    return Seen([one.moved(run.to_suite_time(0.0)) for one in attempts], run.clock.uncertainty)
-
-
-def turns(incident: Failover) -> list[str]:
-    """A leader that was lost once is followed once: it restarts in its place, or another member is promoted.
-
-    Patroni promotes it anew after a restart; under an operator it stays on its timeline. Raises Unknown when nothing
-    was confirmed after the loss.
-    """
-    later = incident.taken_over() or incident.confirmed_after()
-    found = list(dict.fromkeys((one.answered_by, int(one.timeline or "0", 16)) for one in later))
-    if not found:
-        raise Unknown("nothing was confirmed after the leader was lost")
-    told = ", ".join(f"{member} on timeline {timeline}" for member, timeline in found)
-    return [] if len(found) == 1 else [f"more than one member or timeline confirmed: {told}"]

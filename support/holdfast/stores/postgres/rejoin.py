@@ -10,23 +10,13 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
 from holdfast.clients.sql import QuestionFailed
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.cluster import ClusterView, Member, agrees_on_one_leader, follow_one_leader
-from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.failover import Failover
+from holdfast.stores.postgres.cluster import Postgres, postgres_of
+from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
 _LOOK_S = 10.0  # seconds for one look at the whole cluster
 _EVERY_S = 1.0  # seconds between two looks for a second leader
-
-
-def await_rejoin(world: World, within: float) -> None:
-    """Waits until every member streams again from one leader. Raises Broken when the time is over."""
-    others = world.installation.database.entry.least - 1
-    await_followers(world, others, within, "The former leader does not follow again")
-
-
-def await_followers(world: World, number: int, within: float, reason: str = "Not all members follow again") -> None:
-    """Waits until every source names one leader and so many others stream from it."""
-    world.eventually(world.installation.database.view, follow_one_leader(number), within, reason)
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +36,7 @@ def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
     """Read while the follower stands still. Raises Unknown when no follower was lost."""
     if incident.remaining is None:
         raise Unknown("no follower was lost")
-    view = incident.system.database.view(deadline)
+    view = postgres_of(incident.system).view(deadline)
     says = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
     ends = incident.traffic.run.to_suite_time(incident.in_effect) + incident.injection.fault.seconds
     frozen = incident.injection in injector(incident.world).open and SYSTEM_CLOCK.now() < ends
@@ -97,14 +87,14 @@ class Return:
 def look(world: World, deadline: Deadline) -> Return:
     """Everything anew."""
     divergence, system = world.things.get(Divergence), world.installation
-    view = system.database.view(deadline)
-    count, rows = _COUNT.format(table=system.database.table), dict[str, int | None]()
+    view = postgres_of(system).view(deadline)
+    count, rows = _COUNT.format(table=postgres_of(system).table), dict[str, int | None]()
     for member in view.members:
         try:
             rows[member.name] = int(system.sql.value(member.pod.ip, count, [divergence.ledger]))
         except QuestionFailed:
             rows[member.name] = None
-    return Return(view, divergence.former, system.database.roles.follower, rows)
+    return Return(view, divergence.former, postgres_of(system).roles[2], rows)
 
 
 def follows_again(followers: int) -> ComplaintMatcher[Return]:
@@ -178,9 +168,8 @@ def _besides(name: str, names: Sequence[str], what: str) -> list[str]:
     return found if name in names else [*found, f"{name} no longer {what}"]
 
 
-def demand_no_second_leader(world: World, seconds: float) -> None:
+def demand_no_second_leader(database: Postgres, seconds: float) -> None:
     """Raises Broken when for a moment another member than the present leader leads, too."""
-    database = world.installation.database
     leader = database.view(Deadline(_LOOK_S)).leader
     if leader is None:
         raise Unknown("nobody leads the database: there is nobody to be second to")

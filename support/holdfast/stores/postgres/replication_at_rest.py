@@ -12,6 +12,7 @@ from holdfast.observer.attempts import Attempt
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast.stores.postgres.cluster import postgres_of
 
 _READ_ONLY = "25006"  # the database's code for a write in a read-only transaction
 _NO_TABLE = "42P01"  # and for a table that it does not know
@@ -43,7 +44,7 @@ def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> b
 
 def copies_of(system: Installation, query: str, *parameters: object) -> Copies:
     """Looks on every follower for a row that this query finds where it is."""
-    pods = system.database.followers()
+    pods = postgres_of(system).followers()
     found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
     return Copies([pod.name for pod in pods], found)
 
@@ -67,8 +68,8 @@ class WriteAttempts:
 def try_to_write_to_followers(system: Installation) -> WriteAttempts:
     """One write straight to each follower, under the suite's own account and in its own table."""
     client: SqlClient = system.direct_sql
-    ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=system.database.table)
-    answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in system.database.followers()]
+    ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
+    answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in postgres_of(system).followers()]
     if not answers:
         raise Unknown("there is no follower to write to")
     return WriteAttempts(answers)
@@ -86,8 +87,8 @@ def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
 
 def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
     """Who does not have a confirmed write yet, and why, if a setting tells it; also who is missing."""
-    question, pods = _NEWEST.format(table=system.database.table), system.database.followers()
-    least = system.database.entry.least - 1
+    question, pods = _NEWEST.format(table=postgres_of(system).table), postgres_of(system).followers()
+    least = postgres_of(system).entry.least - 1
     found = [] if len(pods) >= least else [f"{len(pods)} copies instead of {least}"]
     for pod in pods:
         if not _finds(system, pod, question, ledger, newest.probe, newest.seq):

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from holdfast.observer import recovery_budget
 from holdfast.observer.recovery_budget import RecoveryBudget
+from holdfast.stores.postgres import budgets
 
 if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients
@@ -37,19 +37,19 @@ class FailoverSettings:
 
     def takeover(self) -> RecoveryBudget:
         """Another member leads and the application writes to it."""
-        return recovery_budget.takeover(self.lease, self.loop_wait)
+        return budgets.takeover(self.lease, self.loop_wait)
 
     def restart(self) -> RecoveryBudget:
         """The same member leads again."""
-        return recovery_budget.restart_in_place(self.loop_wait)
+        return budgets.restart_in_place(self.loop_wait)
 
     def frozen_supervisor(self) -> RecoveryBudget:
         """The supervisor is frozen, its database is not."""
-        return recovery_budget.frozen_supervisor(self.deadline, self.pool_wait)
+        return budgets.frozen_supervisor(self.deadline, self.pool_wait)
 
     def lost_node(self) -> RecoveryBudget:
         """The leader's machine is gone."""
-        return recovery_budget.machine_lost(self.lease, self.loop_wait)
+        return budgets.machine_lost(self.lease, self.loop_wait)
 
     def blame(self, limit: float) -> list[str]:
         """The setting that makes takeover slower than promised, or impossible, if there is one."""

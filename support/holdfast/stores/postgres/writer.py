@@ -7,10 +7,11 @@ from dataclasses import dataclass, field, replace
 
 from holdfast.clients.sql import place_of
 from holdfast.observer.observer import Observer
-from holdfast.observer.plan import DirectProbe, ProbePlan
+from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import DENSE, DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres.cluster import postgres_of
 
 _RATE = 10.0  # writes per second: new connections, each costs the leader a process
 # Beside other writers, who tell the time more finely. Ten took a seventh of two slow processors, which then were full.
@@ -18,6 +19,37 @@ _BESIDE_RATE = 5.0
 # On one kept connection. With asynchronous commits a crash takes up to the last 200 ms, which ten a second often miss.
 _DENSE_RATE = 100.0
 _DENSE_FIRST = 50  # confirmed before the crash
+
+
+_PROBE = f"{__package__}.probe"
+_LEFT_S = 3.0  # seconds to remove what was left: the janitor, who asks for it, waits for five
+
+
+@dataclass(frozen=True, slots=True)
+class DirectProbe:
+    """Writes rows into a table of the suite's own, on a new connection each time or on one that is kept."""
+
+    name: str
+    rate: float
+    host: str  # the leader Service, or the address of one member
+    user: str
+    password: str = field(repr=False)
+    database: str = ""
+    ledger: str = ""
+    table: str = "holdfast.ledger"
+    kept: bool = False
+    port: int = 5432
+    connect_s: float = 1.0  # seconds until connected
+    statement_s: float = 2.0  # seconds until confirmed
+
+    def spec(self) -> Spec:
+        """The agent's form of it. SCRAM takes milliseconds of CPU, for which other probes must not wait."""
+        return {"kind": _PROBE, "own_process": True, **{name: getattr(self, name) for name in self.__slots__}}
+
+    def asking(self, statement: str) -> Spec:
+        """The agent's form of one statement in the same place, under the same account."""
+        where = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database")}
+        return {"kind": "sql", **where, "statement": statement, "within": _LEFT_S}
 
 
 @dataclass(slots=True)
@@ -41,7 +73,7 @@ class Writes(Traffic):
 
 def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
     """Writes into the suite's own table, on a new connection each time."""
-    database = system.database
+    database = postgres_of(system)
     account, password = database.entry.account, system.secret(database.entry.account.secret)
     address, port = place_of(host, database.entry.port)
     where = (address, account.user, password, account.database, ledger)
@@ -50,7 +82,7 @@ def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: 
 
 def write(system: Installation) -> Traffic:
     """Somebody writes to whoever leads, each time on a new connection to the address for writes."""
-    database, ledger = system.database, new_ledger(system)
+    database, ledger = postgres_of(system), new_ledger(system)
     database.demand_access()
     # Before there is anything to remove; undone after the writers have ended and the database is whole again.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
@@ -58,9 +90,7 @@ def write(system: Installation) -> Traffic:
     probe = direct_probe(system, DIRECT, database.leader_address, ledger, _RATE)
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
-    return Writes(
-        run, ledger, DIRECT, who="programs", written="writes", members=database, observer=system.observer, probe=probe
-    )
+    return Writes(run, ledger, DIRECT, who="programs", members=database, observer=system.observer, probe=probe)
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:

@@ -4,52 +4,37 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import cached_property
-from typing import Any
+from typing import Any, cast
 
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
-from holdfast.faults.stores import ClientsHeld
 from holdfast.kube.workloads import mounts_nothing_lasting
 from holdfast.observer import recovery_budget
 from holdfast.observer.observer import ObserverError, RedisAnswerError
 from holdfast.profiles import model
+from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores.access import Access
-from holdfast.stores.leaders import Leadership
 from holdfast.stores.redis import authentication
+from holdfast.stores.redis.faults import ClientsHeld
+from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.view import (
     CacheView,
     SentinelView,
-    SentinelViews,
     Server,
     agrees_on_one_master,
-    alone,
-    blind_watchers,
     can_never_agree,
     disputes_in,
     gaps_in,
     names_pod,
 )
+from holdfast.stores.store import Leadership, Store
 
-__all__ = [
-    "CacheView",
-    "Redis",
-    "SentinelView",
-    "SentinelViews",
-    "Sentinels",
-    "Server",
-    "agrees_on_one_master",
-    "alone",
-    "blind_watchers",
-    "can_never_agree",
-    "demand_followers",
-    "facts_of",
-]
-
+SERVER = Processes("cache", """cache() { tree "$(root '(redis|valkey|keydb)-server')"; }""")
 _ASK_S = 3.0  # a server that is well answers in milliseconds; a paused one must not hold up the view of the others
 _ALL_KEYS = 1_000_000  # far above what 32 MB can hold
 _HELD_S = 1.0  # a server that lets everybody wait answers nobody, and one that does not answers in milliseconds
@@ -85,7 +70,7 @@ class _Answering(Workload):
     @cached_property
     def password(self) -> str:
         """What opens it; empty when it wants none."""
-        return self.system.secret(self.entry.password) if isinstance(self.entry, model.Redis | model.Sentinel) else ""
+        return self.system.secret(self.entry.password) if isinstance(self.entry, RedisSection | SentinelSection) else ""
 
 
 class Sentinels(_Answering):
@@ -93,16 +78,26 @@ class Sentinels(_Answering):
 
     keys = "sentinel."
 
+    def data_folders(self, pod: Pod) -> list[str]:
+        """The folder of the configuration file, which a Sentinel rewrites."""
+        info = self.system.observer.ask_redis(pod.ip, self.entry.port, self.password, [["INFO", "server"]])
+        file = facts_of(info[0]).get("config_file", "").strip()
+        return [file.rpartition("/")[0]] if file else []
 
-class Redis(_Answering):
+
+class Redis(_Answering, Store):
     """One Redis of the profile, as its servers and its Sentinels tell of it."""
 
-    processes = (Processes.CACHE,)
-    entry: model.Redis
-    labelled = False  # see Led
+    entry: RedisSection
+
+    @classmethod
+    def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
+        """The server, also of a fork."""
+        del entry
+        return (SERVER,)
 
     @property
-    def sentinel(self) -> model.Sentinel:
+    def sentinel(self) -> SentinelSection:
         """Who watches it. Raises Unknown when the profile does not say."""
         if self.entry.sentinel is None:
             raise Unknown(f"the profile names no Sentinels for {self.name} (key `sentinel`)")
@@ -162,10 +157,6 @@ class Redis(_Answering):
         """Matches when one master has all its followers, and all watchers say so."""
         return agrees_on_one_master(self.entry.least - 1, self.sentinel.least)
 
-    def problems(self, deadline: Deadline) -> list[str]:
-        """See Component: one master with all its followers, and all Sentinels say so."""
-        return [*super().problems(deadline), *self.unsettled(deadline)]
-
     def unsettled(self, deadline: Deadline) -> list[str]:
         """See Component: a follower or a Sentinel is missing, or a Sentinel does not know them all."""
         del deadline  # each question has a short time of its own
@@ -176,7 +167,9 @@ class Redis(_Answering):
         del deadline  # each question has a short time of its own
         view = self.view()
         gaps = gaps_in(view, self.entry.least - 1, self.sentinel.least)
-        return Leadership(str(view), disputes_in(view), len(view.servers) - 1, gaps)
+        return Leadership(
+            str(view), disputes_in(view), len(view.servers) - 1, gaps, view.master.pod if view.master else None
+        )
 
     def risks(self, deadline: Deadline) -> list[str]:
         """See Led: a master that crashes comes back with what its disk has, and its replicas then copy that."""
@@ -217,9 +210,24 @@ class Redis(_Answering):
         pod = next(one for one in self.pods() if one.name == name)
         self.ask_server(pod, words, within=_HELD_S)
 
+    def never_settles(self) -> bool:
+        """Its Sentinels cannot reach their quorum."""
+        return bool(can_never_agree(self.view().watchers))
+
+    def await_rejoin(self, world: World, within: float) -> None:
+        """Sentinels and servers agree on one master with all its replicas."""
+        world.eventually(lambda _: self.view(), self.whole(), within, "The cache is not whole again")
+
+    def data_folders(self, pod: Pod) -> list[str]:
+        """The setting `dir`."""
+        return list(filter(None, [_pairs(self.ask_server(pod, ["CONFIG", "GET", "dir"])[0]).get("dir", "")]))
+
     def takeover(self) -> recovery_budget.RecoveryBudget:
-        """Another server is master and is found, as the live settings allow it."""
-        return recovery_budget.cache_takeover(self.down_after(), self.system.profile.cluster.times.dns_ttl_s)
+        """The Sentinels replace a silent master. Names that are cached for up to 5 s are within the discovery."""
+        names = self.system.profile.cluster.times.dns_ttl_s
+        waits = [("down-after", self.down_after()), ("ping", 1), ("start spread and election", 2)]
+        cached = [("name-service caching", names)] if names > 5 else []
+        return recovery_budget.budget("cache takeover", *waits, ("client's discovery", 2), *cached)
 
     def down_after(self) -> float:
         """Seconds of silence after which the watchers replace the master, as one of them has it now."""
@@ -275,10 +283,9 @@ def _errors(asked: Sequence[Server | SentinelView]) -> dict[str, str]:
     return {one.pod.name: one.error for one in asked if one.error}
 
 
-def demand_followers(world: World, within: float) -> None:
-    """Raises Broken unless Sentinels and servers agree on one master with all its followers again, in time."""
-    redis = world.installation.cache
-    world.eventually(lambda _: redis.view(), redis.whole(), within, "The cache is not whole again")
+def redis_of(system: Installation) -> Redis:
+    """The cache of a scenario whose sentences are Redis's own."""
+    return cast(Redis, system.cache)
 
 
 def facts_of(info: Any) -> dict[str, str]:

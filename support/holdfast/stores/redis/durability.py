@@ -17,7 +17,8 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.leaders import refuse_loss
-from holdfast.stores.redis.cluster import CacheView
+from holdfast.stores.redis.cluster import redis_of
+from holdfast.stores.redis.view import CacheView
 
 _PATIENCE_S = 90.0  # seconds that are waited for a lost server: longer than promised, so that lateness has a figure
 _LOSSES_S = 300.0  # seconds that a value lives which is to outlive every server: four losses of a minute each
@@ -63,12 +64,12 @@ class DirectKeeper:
 
     def put(self, world: World, value: Value, seconds: int) -> None:
         """Written to the master; it ends by itself."""
-        cache = world.installation.cache
+        cache = redis_of(world.installation)
         cache.ask_server(_master(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
 
     def show(self, world: World, value: Value) -> ValueReading:
         """As the present master has it."""
-        master = _master(world.installation.cache.view())
+        master = _master(redis_of(world.installation).view())
         return replace(_on_server(world.installation, self, master, value), place=self.place)
 
     def plain(self, stored: str) -> str:
@@ -166,8 +167,8 @@ def store_everywhere(world: World, keeper: Keeper, value: Value, seconds: float)
     system, before = world.installation, SYSTEM_CLOCK.now()
     keeper.put(world, value, int(seconds))
     kept = KeptValue(keeper, value, seconds, before, SYSTEM_CLOCK.now())
-    everywhere = lies_on(system.cache.entry.least, kept)
-    reason = f"A {keeper.word} was not copied to every server of the {system.cache.name}"
+    everywhere = lies_on(redis_of(system).entry.least, kept)
+    reason = f"A {keeper.word} was not copied to every server of the {redis_of(system).name}"
     world.eventually(lambda _: _on_servers(system, kept), everywhere, world.suite.limits.at_rest, reason)
     return kept
 
@@ -184,8 +185,8 @@ def lies_on(servers: int, kept: KeptValue) -> ComplaintMatcher[Sequence[ValueRea
 
 def lose_every_server(world: World) -> ServerLosses:
     """The master crashes and returns; then each server is deleted by force, the next when the one before is back."""
-    refuse_loss(world, world.installation.cache)
-    kept, view = world.things.get(KeptValue), world.installation.cache.view()
+    refuse_loss(world, redis_of(world.installation))
+    kept, view = world.things.get(KeptValue), redis_of(world.installation).view()
     losses = [_lose(world, kept, _master(view).name, "crashed")]
     for name in sorted(server.pod.name for server in view.servers):
         if losses[-1].back is None or losses[-1].emptied:
@@ -201,13 +202,13 @@ def lose_every_server(world: World) -> ServerLosses:
 
 def _lose(world: World, kept: KeptValue, name: str, how: str) -> ServerLoss:
     system, ready = world.installation, injector(world)
-    view = system.cache.view()
+    view = redis_of(system).view()
     pod = next((server.pod for server in view.servers if server.pod.name == name), None)
     if pod is None:
         raise Unknown(f"the server {name} is not there to be lost: {view}")
     was_master = view.master is not None and view.master.pod.name == name
     since, again = SYSTEM_CLOCK.now(), how != "crashed"  # the first one is subject to all guards
-    ready.end(ready.inject(system.cache.lost(pod, how), [], [pod], alongside=again))
+    ready.end(ready.inject(redis_of(system).lost(pod, how), [], [pod], alongside=again))
     trouble = _await_back(world, name)
     back = None if trouble else SYSTEM_CLOCK.now() - since
     shown = kept.keeper.show
@@ -217,7 +218,7 @@ def _lose(world: World, kept: KeptValue, name: str, how: str) -> ServerLoss:
 def _await_back(world: World, name: str) -> str:
     """Waits until the server is ready and everybody agrees on one master; what is still wrong at the end."""
     system = world.installation
-    whole = system.cache.whole()
+    whole = redis_of(system).whole()
 
     def complaints(seen: tuple[CacheView, Sequence[Pod]]) -> list[str]:
         view, ready = seen
@@ -225,7 +226,7 @@ def _await_back(world: World, name: str) -> str:
         return [*away, *whole.complaints(view)]
 
     def look(_: object) -> tuple[CacheView, Sequence[Pod]]:
-        return system.cache.view(), system.parts.ready_pods(system.cache.name)
+        return redis_of(system).view(), system.parts.ready_pods(redis_of(system).name)
 
     matcher = without_complaints("the server back and one master with all followers", complaints)
     try:
@@ -236,17 +237,17 @@ def _await_back(world: World, name: str) -> str:
 
 
 def _on_servers(system: Installation, kept: KeptValue) -> list[ValueReading]:
-    pods = [pod for pod in system.parts.pods(system.cache.name) if not pod.leaving]
+    pods = [pod for pod in system.parts.pods(redis_of(system).name) if not pod.leaving]
     return [_on_server(system, kept.keeper, pod, kept.value) for pod in pods]
 
 
 def _on_server(system: Installation, keeper: Keeper, pod: Pod, value: Value) -> ValueReading:
     before = SYSTEM_CLOCK.now()
     try:
-        keys = [value.key] if value.key else system.cache.keys_of(pod, f"*{value.name}*")
+        keys = [value.key] if value.key else redis_of(system).keys_of(pod, f"*{value.name}*")
         if not keys:
             return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now())
-        text, left = system.cache.ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
+        text, left = redis_of(system).ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
     except (ObserverError, RedisAnswerError) as error:
         return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now(), f"does not answer: {error}")
     content = None if text is None else keeper.plain(str(text))
@@ -331,13 +332,13 @@ class ValuePlace:
 
 def find_on_master(system: Installation, value: Value) -> ValuePlace:
     """Looks for the value on the server behind the master's host name. Raises Unknown when there is no master."""
-    view = system.cache.view()
+    view = redis_of(system).view()
     pod, name = _master(view), view.watchers[0].master
     try:
-        by_name, by_address = system.cache.process_at(name), system.cache.process_at(pod.ip)
+        by_name, by_address = redis_of(system).process_at(name), redis_of(system).process_at(pod.ip)
     except (ObserverError, RedisAnswerError) as error:
         raise Unknown(f"the master {name} could not be asked: {error}") from error
-    return ValuePlace(pod.name, name, by_name == by_address, bool(system.cache.keys_of(pod, f"*{value.name}*")))
+    return ValuePlace(pod.name, name, by_name == by_address, bool(redis_of(system).keys_of(pod, f"*{value.name}*")))
 
 
 def lies_on_the_master(word: str) -> ComplaintMatcher[ValuePlace]:

@@ -2,28 +2,27 @@
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Self
 
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Unknown
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.downtime import Downtime, Moment, back_since, downtime
 from holdfast.observer.ledger import LedgerVerdict
 from holdfast.observer.verdicts import Measurement
+from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table
 from holdfast.report.outages import Outage
-from holdfast.scenario.cordons import refuse_cordoned
-from holdfast.scenario.fault_injection import warm_up
-from holdfast.scenario.incident import Figure, Incident, keeps_the_promise
-from holdfast.scenario.traffic import CACHE
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.incident import Figure, Incident
+from holdfast.scenario.traffic import CACHE as COPIED
 from holdfast.scenario.world import World
-from holdfast.stores.leaders import refuse_loss
-from holdfast.stores.redis.cluster import CacheView, SentinelView, SentinelViews, alone, blind_watchers
+from holdfast.stores.failover import Failover, demand_writes
+from holdfast.stores.redis.cluster import redis_of
+from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, blind_watchers
 from holdfast.stores.redis.writer import read_at
 
 _SWITCHED = "+switch-master"
@@ -34,53 +33,56 @@ _SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
 
 @dataclass(slots=True)
-class MasterFailover(Incident):
+class MasterFailover(Failover):
     """What is known of one incident of a Redis; the leader is its master."""
 
-    leader: Pod
     before: CacheView
+    noun: str = field(default=CACHE, kw_only=True)
     replaced: bool = field(default=False, kw_only=True)  # whether another server was seen to lead instead
-
-    @classmethod
-    def begin(cls, world: World) -> Self:
-        """Before the fault, with enough writes confirmed. Raises Unknown when there is no master."""
-        refuse_cordoned(world.installation)
-        refuse_loss(world, world.installation.cache)
-        warm_up(world)
-        view = world.installation.cache.view()
-        if view.master is None:
-            raise Unknown(f"the cache has no master before the fault: {view}")
-        return cls(world, world.traffic, view.master.pod, view)
 
     @property
     def name(self) -> str:
         """The host name by which the Sentinels named the master."""
         return self.before.watchers[0].master
 
-    def pause(self, pods: Sequence[Pod], seconds: float) -> Self:
-        """These servers stand still, and go on later as if nothing had happened."""
-        return self.strike(self.system.cache.frozen(pods, seconds), self.system.cache.takeover(), pods)
+    def demand_promotion(self, limit: float | None, reason: str) -> None:
+        """Every Sentinel names the same other server. The servers are not asked: a silent one would hold up a look."""
 
-    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """The settings, and what is wrong with the Redis now."""
-        del seen
-        redis = self.system.cache
-        return [*self.blame(limit), *redis.whole().complaints(redis.view())]
+        def complaints(seen: Sequence[SentinelView]) -> list[str]:
+            names = {watcher.master for watcher in seen if not watcher.error}
+            if len(names) == 1 and names != {self.name}:
+                return []
+            named = f"the watchers name {' and '.join(sorted(names)) or 'nobody'}"
+            return [*blind_watchers(seen), *alone(seen), *self.blame(limit or math.inf), named]
 
-    def blame(self, limit: float) -> list[str]:
-        """The settings that make a takeover slower than promised, if there are such."""
-        cause = self.bar.cause(limit)
-        return [cause] if cause else []
+        matcher = without_complaints("another master named by all watchers", complaints)
+        within = self.promotion_time(limit)
+        self.world.eventually(lambda _: SentinelViews(redis_of(self.system).watchers()), matcher, within, reason)
+        if not _that_switched(self):
+            raise Unknown("the switch is in the log of no Sentinel, although all of them name another master")
+        self.replaced = True
+
+    def demand_writes_again(self, limit: float) -> None:
+        """Where no write could be replicated, the time counts from the return of the replicas."""
+        if refused := self.world.things.find(RefusedWrites):  # the writer has ended
+            expect(refused, accepts_again(limit), f"The cache did not accept new data again within {limit:g} s")
+            return
+
+        def what() -> str:
+            accepted = self.traffic.leading == COPIED and self.plain_writes().upper <= limit
+            return "accepted new data, but did not copy it" if accepted else ""
+
+        demand_writes(self, self.noun, limit, what)
 
     def figures(self, limit: float) -> Sequence[Figure]:
         """Who is the master now."""
         del limit
-        master = self.system.cache.view().master
+        master = redis_of(self.system).view().master
         after = master.pod.name if master else "nobody"
         how = "in place" if after == self.leader.name else "promotion"
         uncopied = sum(one.outcome == "uncopied" for one in self.traffic.attempts(self.traffic.leading))
         found = [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a copy", str(uncopied))]
-        return [*found, ("plain writes away", str(self.plain_writes()))] if self.traffic.leading == CACHE else found
+        return [*found, ("plain writes away", str(self.plain_writes()))] if self.traffic.leading == COPIED else found
 
     def plain_writes(self, since: Moment | None = None) -> Downtime:
         """How long no master accepted a SET, whether or not a replica had it; ends the writers."""
@@ -94,67 +96,15 @@ class MasterFailover(Incident):
 
     def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
         """Customers wait until a write is accepted; the verdict also waits until a replica has it."""
-        noticed = replace(seen, bounds=self.plain_writes(since)) if seen.probe == CACHE else seen
+        noticed = replace(seen, bounds=self.plain_writes(since)) if seen.probe == COPIED else seen
         return Incident._outage(self, noticed, limit, since)
-
-
-def lose_master(world: World, loss: str) -> MasterFailover:
-    """The master crashes and returns in place, or its instance is deleted by force."""
-    incident, redis = MasterFailover.begin(world), world.installation.cache
-    return incident.strike(redis.lost(incident.leader, loss), redis.takeover())
-
-
-def pause_master(world: World, seconds: float) -> MasterFailover:
-    """The master stands still."""
-    incident = MasterFailover.begin(world)
-    return incident.pause([incident.leader], seconds)
-
-
-def pause_all(world: World, seconds: float) -> MasterFailover:
-    """Every server stands still."""
-    incident = MasterFailover.begin(world)
-    return incident.pause([server.pod for server in incident.before.servers], seconds)
-
-
-def pause_followers(world: World, seconds: float) -> MasterFailover:
-    """All followers stand still at once."""
-    incident = MasterFailover.begin(world)
-    pods = [server.pod for server in incident.before.servers if server.pod.uid != incident.leader.uid]
-    if not pods:
-        raise Unknown(f"the cache has no follower: {incident.before}")
-    return incident.pause(pods, seconds)
-
-
-def demand_promotion(world: World, limit: float) -> None:
-    """Raises Broken unless every Sentinel names the same other server, `limit` s after the fault at the latest."""
-    incident = MasterFailover.of(world)
-
-    def complaints(seen: Sequence[SentinelView]) -> list[str]:
-        names = {watcher.master for watcher in seen if not watcher.error}
-        if len(names) == 1 and names != {incident.name}:
-            return []
-        named = f"the watchers name {' and '.join(sorted(names)) or 'nobody'}"
-        return [*blind_watchers(seen), *alone(seen), *incident.blame(limit), named]
-
-    def look(_: Deadline) -> SentinelViews:
-        return SentinelViews(
-            world.installation.cache.watchers()
-        )  # not the servers: a silent one would hold up the look
-
-    matcher: ComplaintMatcher[Sequence[SentinelView]] = without_complaints(
-        "another master named by all watchers", complaints
-    )
-    world.eventually(look, matcher, incident.left(limit), f"No other cache server was promoted within {limit:g} s")
-    if not _that_switched(incident):
-        raise Unknown("the switch is in the journal of no watcher, although all of them name another master")
-    incident.replaced = True
 
 
 def _that_switched(incident: Incident) -> list[str]:
     """The Sentinels whose logs tell of the switch, or that write none."""
     system, found = incident.system, []
-    for pod in system.cache.sentinels.ready_pods():
-        container = system.cache.sentinel.container
+    for pod in redis_of(system).sentinels.ready_pods():
+        container = redis_of(system).sentinel.container
         told = system.cluster.logs(system.namespace, pod.name, container, since_s=_JOURNAL_S)
         found += [pod.name] if _SWITCHED in told or not told.strip() else []
     return found
@@ -162,7 +112,7 @@ def _that_switched(incident: Incident) -> list[str]:
 
 def demand_former_master_follows(world: World, limit: float) -> None:
     """Raises Broken unless the former master is a follower and all are online, in time after its return."""
-    incident, followers = MasterFailover.of(world), world.installation.cache.entry.least - 1
+    incident, followers = MasterFailover.of(world), redis_of(world.installation).entry.least - 1
 
     def complaints(view: CacheView) -> list[str]:
         former = next((server for server in view.servers if server.pod.name == incident.leader.name), None)
@@ -176,7 +126,7 @@ def demand_former_master_follows(world: World, limit: float) -> None:
     )
     within = incident.left(incident.injection.fault.seconds) + limit
     reason = "The former cache master has not become a follower"
-    world.eventually(lambda _: world.installation.cache.view(), matcher, within, reason)
+    world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, reason)
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,7 +153,7 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     over = incident.fault + incident.injection.fault.seconds
     incident.await_end()
     traffic.settle(over, world.suite.limits.settle)
-    told = world.installation.cache.ask_server(incident.leader, *(["CONFIG", "GET", name] for name in _SETTINGS))
+    told = redis_of(world.installation).ask_server(incident.leader, *(["CONFIG", "GET", name] for name in _SETTINGS))
     journal = traffic.stop()
     attempts = [one for one in journal.attempts(traffic.leading) if one.start < traffic.settled_until]
     tried = [one for one in attempts if incident.in_effect + limit <= one.start and one.end <= over]
@@ -264,20 +214,3 @@ def accepts_again(limit: float) -> ComplaintMatcher[RefusedWrites]:
         return [] if seen.back <= limit else [f"that took {seen.back:.1f} s after the followers were back"]
 
     return without_complaints(f"copied writes again within {limit:g} s, without help", complaints)
-
-
-def demand_writes_again(world: World, store: str, limit: float) -> None:
-    """Raises Broken unless writes to a cache or a database are confirmed again in time after the loss.
-
-    Where none could be copied the time counts from the return of the followers.
-    """
-    refused = world.things.find(RefusedWrites)
-    if refused:  # the writer has ended
-        expect(refused, accepts_again(limit), f"The cache did not accept new data again within {limit:g} s")
-        return
-    judged = world.incident.judge(limit)
-    matcher = keeps_the_promise(f"writes confirmed within {limit:g} s")
-    cache = world.find_incident(MasterFailover)
-    accepted = cache is not None and cache.traffic.leading == CACHE and cache.plain_writes().upper <= limit
-    what = "accepted new data, but did not copy it" if accepted else "did not accept new data"
-    expect(judged, matcher, f"The {store} {what} again in time: {judged.verdict.reason}")

@@ -11,7 +11,6 @@ from hamcrest import equal_to
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.faults.roles import CacheMasterMove
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RedisAnswerError
 from holdfast.report.attach import attach_table
@@ -19,7 +18,9 @@ from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.redis.cluster import CacheView, demand_followers, facts_of
+from holdfast.stores.redis.cluster import facts_of, redis_of
+from holdfast.stores.redis.switchover import CacheMasterMove
+from holdfast.stores.redis.view import CacheView
 
 _RATE = 5.0  # looks per second, as promised
 _ASK_S = 1.0  # seconds for one answer: a server that is well answers in milliseconds
@@ -81,7 +82,7 @@ class RoleWatch:
             SYSTEM_CLOCK.sleep(max(0.0, begin + number / _RATE - SYSTEM_CLOCK.now()))
             number += 1
             try:
-                pods = [pod for pod in self.system.cache.pods() if pod.ip]
+                pods = [pod for pod in redis_of(self.system).pods() if pod.ip]
             except ApiError as error:
                 self.error = f"the servers could not be listed: {error}"
                 continue
@@ -91,7 +92,7 @@ class RoleWatch:
 
     def _ask(self, pod: Pod, node: str) -> Answered:
         try:
-            role, info = self.system.cache.ask_server(pod, ["ROLE"], ["INFO", "server"], within=_ASK_S, node=node)
+            role, info = redis_of(self.system).ask_server(pod, ["ROLE"], ["INFO", "server"], within=_ASK_S, node=node)
         except (ObserverError, RedisAnswerError):
             return Answered("")
         facts = facts_of(info)
@@ -132,15 +133,15 @@ class RestartedServer:
 def _move_away_from_first(world: World) -> None:
     """Gives the master's role to another server if the first one has it."""
     system = world.installation
-    view = system.cache.view()
+    view = redis_of(system).view()
     if view.master is None:
         raise Unknown(f"the cache has no master: {view}")
     first = min(server.pod.name for server in view.servers)
     if view.master.pod.name == first:
-        cache, watcher = system.cache, view.watchers[0].pod
+        cache, watcher = redis_of(system), view.watchers[0].pod
         place, name = cache.sentinels.place(watcher), cache.sentinel.master
         injector(world).once(CacheMasterMove(place, name, lambda words: cache.ask_watcher(watcher, words)[0]), [])
-        demand_followers(world, world.suite.limits.rejoin)
+        redis_of(world.installation).await_rejoin(world, world.suite.limits.rejoin)
 
 
 def lose_first_follower(world: World) -> RestartedServer:
@@ -149,16 +150,16 @@ def lose_first_follower(world: World) -> RestartedServer:
     It is the first server: the one that a wrong configuration always starts as the master.
     """
     _move_away_from_first(world)
-    system, view = world.installation, world.installation.cache.view()
+    system, view = world.installation, redis_of(world.installation).view()
     first = min(view.servers, key=lambda server: server.pod.name)
     if view.master is None or view.master.pod.name == first.pod.name:
         raise Unknown(f"the first server is to be restarted beside another master: {view}")
-    process = system.cache.process_at(first.pod.ip)
+    process = redis_of(system).process_at(first.pod.ip)
     watch = RoleWatch(system)
     world.clean_ups.add("stop looking at the roles", watch.stop)
     begin = SYSTEM_CLOCK.now()
     watch.start()
-    injector(world).once(system.cache.lost(first.pod, "deleted"), [first.pod])
+    injector(world).once(redis_of(system).lost(first.pod, "deleted"), [first.pod])
     _look_until_calm(world, first.pod)
     watch.stop()
     if watch.error:
@@ -172,7 +173,7 @@ def _look_until_calm(world: World, before: Pod) -> None:
     """Until the successor has been ready for some seconds, or the time is over; judges nothing."""
 
     def look(_: Deadline) -> bool:
-        ready = [pod.uid for pod in world.installation.cache.ready_pods() if pod.name == before.name]
+        ready = [pod.uid for pod in redis_of(world.installation).ready_pods() if pod.name == before.name]
         return bool(ready) and ready != [before.uid]
 
     reason = f"{before.name} does not come back"
@@ -234,4 +235,4 @@ def demand_its_place(world: World) -> None:
     """Raises Broken unless the restarted server ends up with the role that the watchers give it."""
     reason = "A restarted cache server did not take the role that the watchers give it"
     matcher, within = takes_its_place(world.things.get(RestartedServer)), world.suite.limits.at_rest
-    world.eventually(lambda _: world.installation.cache.view(), matcher, within, reason)
+    world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, reason)

@@ -15,12 +15,14 @@ from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import Account, Row, SqlClient
 from holdfast.profiles import model
+from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.installation import InClusterClient, Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.reasons import REASONS
 from holdfast_examples.bud_stack.binding.settings import Own
+from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 
 if TYPE_CHECKING:  # all of them know the platform
     from holdfast_examples.bud_stack.binding.questions.asking import Question
@@ -64,7 +66,7 @@ def bearing(token: str, asked: str, body: Any = None) -> Call:
     return Call(method, path, body, {"Authorization": token and f"Bearer {token}"})
 
 
-class BudStack(Installation):
+class BudStack(OnPostgresAndRedis):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -253,7 +255,7 @@ class BudStack(Installation):
 
     @cached_property
     def _reader(self) -> Account:
-        return self._account(self.profile.postgres[self.database.name].account, OF_APPLICATION)
+        return self._account(self.profile.section(DATABASE)[self.database.name].account, OF_APPLICATION)
 
     @cached_property
     def _entrance_token(self) -> str:

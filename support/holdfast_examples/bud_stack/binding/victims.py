@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from holdfast.checks.victims import REMOVED, Trouble, Victim
-from holdfast.faults.stores import CacheEmptied, LockHeld
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.incident import let_happen
+from holdfast.scenario.victim import REMOVED, Trouble, Victim
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast.stores.postgres.lock import LockHeld
+from holdfast.stores.redis.faults import CacheEmptied
 from holdfast.workloads import replacement
 from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, BudStack, platform_of
 from holdfast_examples.bud_stack.binding.work import progress, troubles

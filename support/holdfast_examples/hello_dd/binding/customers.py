@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.expect import expect
 from holdfast.clients.answers import answered
-from holdfast.observer.ledger import StoredRow, row_of_sale
+from holdfast.observer.ledger import StoredRow, row_of_item
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
@@ -39,6 +39,7 @@ _PAGES, _COMING_S, _PEAK_S = 2, 90, 30
 class Customers(Traffic):
     """Traffic of people who order in the store; the name of each is the mark by which the order is known again."""
 
+    written: str = "sales"
     system: HelloDD | None = None
 
     def stored(self, host: str) -> Iterable[StoredRow]:
@@ -46,7 +47,7 @@ class Customers(Traffic):
         assert self.system is not None
         for row in self.system.sql.ask(host, _ORDERS, [f"lg:{self.ledger}:%"], within=_READ_S):
             facts = {"id": str(row["id"]), "total": str(row["total"])}
-            if found := row_of_sale(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts):
+            if found := row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts):
                 yield found
 
 

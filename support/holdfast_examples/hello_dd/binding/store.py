@@ -14,9 +14,11 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.sql import Row
 from holdfast.observer.load import LoadPlan
+from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.hello_dd.binding import api, books, customers
 from holdfast_examples.hello_dd.binding.reasons import REASONS
 from holdfast_examples.hello_dd.binding.settings import Own
@@ -37,7 +39,7 @@ class Product:
     price: Decimal
 
 
-class HelloDD(Installation):
+class HelloDD(OnPostgresAndRedis):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -78,7 +80,7 @@ class HelloDD(Installation):
     def take_in(self, pieces: int, price: Decimal) -> Product:
         """A new product that only this scenario sells. Raises Broken when a service refuses it."""
         product = Product(f"{self.own.product_prefix}{self.run}-{secrets.token_hex(4)}", pieces, price)
-        if not self._ordered and self.profile.postgres:
+        if not self._ordered and self.profile.section(DATABASE):
             self.clean_up("see that stock and orders add up", self._demand_sound_books)
         self._ordered.append(product.id)
         self._make([product])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.calls.proxy_faults import lasting
-from holdfast.checks.victims import Victim
+from holdfast.scenario.victim import Victim
 from holdfast_examples.hello_dd.binding.store import STOCK
 
 _GIVE_BACK = "/api/v1/stock/release"

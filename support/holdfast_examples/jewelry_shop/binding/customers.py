@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Row
-from holdfast.observer.ledger import StoredRow, row_of_sale
-from holdfast.observer.plan import HttpProbe, ProbePlan, Sign, WriteProbe, read_probe
+from holdfast.observer.ledger import StoredRow, row_of_item
+from holdfast.observer.plan import HttpProbe, ProbePlan, Sign, WriteProbe
 from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.writer import direct_probe
@@ -54,6 +54,7 @@ FROM sale_items l JOIN sales s ON s.id = l.sale_id WHERE l.notes LIKE %s
 class Customers(Traffic):
     """Traffic of people who have a shop to buy in."""
 
+    written: str = "sales"
     system: JewelryShop | None = None
     store: Store | None = None
 
@@ -62,7 +63,7 @@ class Customers(Traffic):
         assert self.system is not None
         found = self.system.sql.ask(host, _SALES, [f"lg:{self.ledger}:%"], within=_READ_S)
         rows = [
-            row_of_sale(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), _facts(row))
+            row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), _facts(row))
             for row in found
         ]
         return [row for row in rows if row]
@@ -260,7 +261,7 @@ def _listed(traffic: Traffic) -> list[StoredRow]:
         for line in sale["items"]:
             facts = {"id": str(sale["id"]), "sale_number": str(sale["sale_number"]), "total": str(sale["total"])}
             item, quantity = str(line["inventory_item"]), int(line["quantity"])
-            rows.append(row_of_sale(str(line["notes"]), traffic.ledger, item, quantity, facts))
+            rows.append(row_of_item(str(line["notes"]), traffic.ledger, item, quantity, facts))
     return [row for row in rows if row]
 
 
@@ -290,3 +291,9 @@ def come(system: JewelryShop, doing: str) -> Customers:
     """Customers of a new shop who do this all the time, whatever the shop does."""
     begin, rate = DOING[doing]
     return begin(system, system.pace(rate))
+
+
+def read_probe(name: str, rate: float, base: str, item: str, headers: Mapping[str, str]) -> HttpProbe:
+    """Reads one item of a shop: ok with 200 and the right item."""
+    url = f"{base.rstrip('/')}/api/inventory/items/{item}/"
+    return HttpProbe(name, rate, [url], headers, expect_fields={"id": item})

@@ -9,7 +9,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.traffic import INSTANCES
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.failover import Failover
+from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast_examples.jewelry_shop.binding.customers import store_of
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 
@@ -42,7 +42,7 @@ class Followed:
         )
 
 
-def read(world: World, story: Failover) -> Followed:
+def read(world: World, story: PostgresFailover) -> Followed:
     """When each instance of the application sold, and each worker finished a job, through the new leader.
 
     Raises Unknown when the new leader has confirmed nothing at all: then there is nobody to follow.
@@ -85,7 +85,7 @@ def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
     return without_complaints(f"a write by every instance within {limit:g} s, without a restart", complaints)
 
 
-def _application(story: Failover, name: str, same: bool, first: float) -> Follow:
+def _application(story: PostgresFailover, name: str, same: bool, first: float) -> Follow:
     place, number = story.traffic.instances.index(name), len(story.traffic.instances)
     own = [one for one in story.traffic.attempts(INSTANCES) if one.seq % number == place]
     own += [one for one in story.traffic.attempts(story.traffic.leading) if one.instance == name]
@@ -95,7 +95,7 @@ def _application(story: Failover, name: str, same: bool, first: float) -> Follow
     return Follow(name, same, max(0.0, min(wrote) - first) if wrote else None, told)
 
 
-def _seconds_of_workers(system: JewelryShop, story: Failover) -> dict[str, float]:
+def _seconds_of_workers(system: JewelryShop, story: PostgresFailover) -> dict[str, float]:
     traffic = story.traffic
     rows = system.truth.ask(
         _FIRST.format(table=system.database.table), [traffic.ledger, f"{story.before.timeline:08X}"]

@@ -15,6 +15,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import ledger
+from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.jewelry_shop.binding import customers, leftovers
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person, Session
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
@@ -32,7 +33,7 @@ _ASKED_FRONT = 6  # questions through the entrance: with two fronts each is aske
 _ASKED_EACH = 4  # an instance has several processes, each with connections of its own
 
 
-class JewelryShop(Installation):
+class JewelryShop(OnPostgresAndRedis):
     """The system under test as one scenario uses it. What it opens is removed through `clean_up`."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)

@@ -19,8 +19,9 @@ from holdfast.observer.verdicts import Verdict
 from holdfast.scenario import comparison
 from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.installation import Versions
-from holdfast.stores.postgres import ledger, replication_at_rest
-from holdfast.stores.redis import durability, writer
+from holdfast.stores import ledger
+from holdfast.stores.postgres import replication_at_rest
+from holdfast.stores.redis import durability
 from holdfast.web import request_logs
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding import following
@@ -238,7 +239,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (durability.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
     ),
     "ledger": lambda: Case(
-        ledger.keeps_every_confirmed_write(1),
+        ledger.keeps_every_confirmed_write(1, what="sales"),
         ledger.ReadBack([LEDGER]),
         (ledger.ReadBack([LOST]), "confirmed sales missing after failover: 2"),
         (ledger.ReadBack([replace(LEDGER, duplicates=["sales-000001"])]), "1 duplicated"),
@@ -281,12 +282,6 @@ CASES: dict[str, Callable[[], Case]] = {
         (served.TakenOut(["a"], 3), "1 of 3 instances"),
         (served.TakenOut([], 0), "no instance in service"),
     ),
-    "copied writes": lambda: Case(
-        writer.keeps_every_copied_write(),
-        writer.CopiesRead([LEDGER]),
-        (writer.CopiesRead([LOST]), "2 lost"),
-        (writer.CopiesRead([replace(LEDGER, lost=["x"] * 300)]), "cache master came back empty"),
-    ),
 }
 
 
@@ -316,8 +311,6 @@ def test_too_few_confirmed_writes_are_unknown() -> None:
     few = replace(LEDGER, confirmed=210, confirmed_before=190)
     with pytest.raises(Unknown):
         ledger.keeps_every_confirmed_write(1).matches(ledger.ReadBack([few]))
-    with pytest.raises(Unknown):
-        writer.keeps_every_copied_write().matches(writer.CopiesRead([few]))
 
 
 def test_a_ledger_that_was_read_at_too_few_places_is_unknown() -> None:

@@ -9,7 +9,6 @@ from functools import partial
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Unknown
-from holdfast.checks.victims import CRASHES, SHUT_DOWN, Victim
 from holdfast.configuration.overrides import change
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
@@ -23,6 +22,7 @@ from holdfast.faults.sizes import InstanceAdded
 from holdfast.kube import Cluster
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.incident import Incident, let_happen
+from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast.workloads.replacement import await_full_number, stop_all

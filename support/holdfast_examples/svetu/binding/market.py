@@ -25,7 +25,7 @@ from holdfast.scenario.traffic import LONGEST_S, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
-from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.web.logs import parsed
 from holdfast.web.metrics import figures_of
 from holdfast_examples.svetu.binding import api, customers
@@ -238,7 +238,7 @@ class Svetu(Installation):
 
     def stored(self, side: str, statement: str, *params: object) -> list[Row]:
         """Rows of the database of one side."""
-        database = self.the(Postgres, DATABASES[side])
+        database = self.the(PostgresStore, DATABASES[side])
         return database.sql.ask(database.leader_address, statement, list(params))
 
     def events(self, part: str, event: str) -> list[Mapping[str, Any]]:
@@ -288,7 +288,7 @@ class Svetu(Installation):
         found: list[str] = []
         for name in DATABASES.values():
             with contextlib.suppress(QuestionFailed):
-                found += tables.differences(self.the(Postgres, name))
+                found += tables.differences(self.the(PostgresStore, name))
         return found
 
     def lead_through_proxy(self, world: World, service: str) -> None:

@@ -13,7 +13,7 @@ from holdfast.report.attach import attach_table
 from holdfast.scenario import grpc_health
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
-from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.kind import PostgresStore
 from holdfast_examples.svetu.binding import rollout
 from holdfast_examples.svetu.binding.api import LISTINGS, SERVICE
 from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, INVITED, SWITCH, market_of
@@ -53,7 +53,7 @@ def _health(world: World) -> Sequence[str]:
 
 
 def _tables(name: str, world: World) -> Sequence[str]:
-    return list(tables.differences(world.the(Postgres, name)))
+    return list(tables.differences(world.the(PostgresStore, name)))
 
 
 def _connection(world: World) -> Sequence[str]:

@@ -13,7 +13,6 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Unknown
 from holdfast.checks import nodes
-from holdfast.checks.victims import Victim
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
@@ -27,6 +26,7 @@ from holdfast.runner.needs import Needs
 from holdfast.runner.tags import find
 from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import World
 from holdfast.web import generic_system, ingress_nodes
 from holdfast.web.causes import why_turned_away

@@ -1,1 +1,1 @@
-"""What fails a PostgreSQL over. Each module is one manager, named like its key in a profile."""
+"""What fails a PostgreSQL over. Each folder is one manager, named like its key in a profile."""

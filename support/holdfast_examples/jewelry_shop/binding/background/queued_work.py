@@ -10,8 +10,8 @@ from holdfast.observer import recovery_budget
 from holdfast.report.attach import attach_table
 from holdfast.scenario.traffic import Traffic, begin
 from holdfast.scenario.world import World
-from holdfast.stores.redis.cluster import CacheView
 from holdfast.stores.redis.failover import MasterFailover
+from holdfast.stores.redis.view import CacheView
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import AcceptedJobs, is_finished_once
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
@@ -86,7 +86,9 @@ def _bar(system: JewelryShop) -> recovery_budget.RecoveryBudget:
     """What the live settings allow."""
     settings = system.cluster.get("configmaps", system.own.settings, system.namespace).get("data", {})
     after, every = float(settings.get("JOB_RESEND_AFTER_S", 10)), float(settings.get("JOB_RESEND_EVERY_S", 5))
-    return recovery_budget.queue_after_cache_failover(system.cache.down_after(), after, every)
+    resend = [("broker reconnect", 5.0), ("JOB_RESEND_AFTER_S", after), ("JOB_RESEND_EVERY_S", every)]
+    takeover = ("cache takeover", system.cache.takeover().seconds)
+    return recovery_budget.budget("queue after cache failover", takeover, *resend, ("backlog", 15))
 
 
 def _read(system: JewelryShop, traffic: Traffic, moment: str) -> AcceptedJobs:

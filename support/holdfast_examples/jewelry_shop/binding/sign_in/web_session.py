@@ -19,7 +19,7 @@ from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.traffic import begin
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.redis.cluster import CacheView
+from holdfast.stores.redis.view import CacheView
 from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
 from holdfast_examples.jewelry_shop.binding.customers import open_dashboards
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from holdfast.faults.base import Fault
-from holdfast.faults.roles import OperatorAsked
 from holdfast.kube import Json, control_plane
-from holdfast.observer import recovery_budget
 from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres import budgets
+from holdfast.stores.postgres.managers.cnpg.switchover import OperatorAsked
 from holdfast.stores.postgres.settings import MODE, FailoverSettings, Figure
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ class OperatorSettings(FailoverSettings):
         return self._after(("loss of a machine noticed", self.machine))
 
     def _after(self, *waits: tuple[str, float]) -> RecoveryBudget:
-        return recovery_budget.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
+        return budgets.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
 
     def blame(self, limit: float) -> list[str]:
         """See FailoverSettings."""
@@ -88,6 +88,8 @@ def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings
 
 class CloudNativePG:
     """See Manager."""
+
+    repoints_replicas = False
 
     def __init__(self, database: Postgres) -> None:
         self._database, self._system = database, database.system

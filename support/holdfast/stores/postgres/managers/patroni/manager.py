@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any
 
 from holdfast.clients.http import Answer
 from holdfast.faults.base import Fault
-from holdfast.faults.roles import DatabaseSwitchover, HandoverAsked
 from holdfast.kube import Json, NotFound
-from holdfast.profiles import model
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.access import Access, shut_out
+from holdfast.stores.postgres.managers.patroni.section import PatroniSection
+from holdfast.stores.postgres.managers.patroni.switchover import DatabaseSwitchover, HandoverAsked
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
 
 if TYPE_CHECKING:
@@ -29,7 +29,9 @@ _PLAIN = "The suite asks Patroni over plain HTTP: serve its REST API without `re
 class Patroni:
     """See Manager."""
 
-    def __init__(self, database: Postgres, entry: model.Patroni) -> None:
+    repoints_replicas = True
+
+    def __init__(self, database: Postgres, entry: PatroniSection) -> None:
         self._database, self._entry, self._system = database, entry, database.system
         self._access = Access(database, entry.port, "patroni.port", _PLAIN, [database.entry.port])
 

@@ -10,6 +10,7 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
+from holdfast.base import catalogue
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.waiting import Unknown
@@ -216,11 +217,13 @@ def _planned(
 
 
 def _tried(profile: Profile, words: Iterable[str], chosen: Sequence[Scenario]) -> list[str]:
-    """Without the databases and caches of which no scenario stops anything, such as a Redis that nobody watches."""
-    breaking = {promise.partition("-")[0] for _, tags in chosen if tags & _BREAKING for promise in promise_ids(tags)}
-    stores = {"PG": [*profile.postgres], "RD": [*profile.redis]} if set(profile.promises) <= set(GENERAL) else {}
-    spared = {name for prefix, entries in stores.items() if prefix not in breaking for name in entries}
-    return [word for word in words if word not in spared]
+    """Without the stores in which no general scenario injects a fault, such as one that nothing fails over."""
+    ids = [one for _, tags in chosen if tags & _BREAKING for one in promise_ids(tags)]
+    folders = {catalogue.promises()[one].system for one in ids}
+    if not set(profile.promises) <= set(GENERAL):
+        return list(words)
+    hit = {name for folder in folders & set(GENERAL) for name in profile.section(folder)}
+    return [word for word in words if word in hit or word not in profile.stores]
 
 
 def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario]) -> Iterator[str]:
@@ -240,7 +243,7 @@ def _left_open(cluster: Cluster, profile: Profile, hit: Collection[str]) -> Iter
             f"This account may not {right}: a crash of process 1, or in an image without a shell, would be skipped. "
             "`holdfast rights` prints the roles to grant."
         )
-    stores = [word for word in hit if word in profile.postgres or word in profile.redis]
+    stores = [word for word in hit if word in profile.stores]
     if stores and not profile.allow.data_loss:
         yield (
             f"Not checked here: whether a failover of {', '.join(stores)} could lose confirmed data. "

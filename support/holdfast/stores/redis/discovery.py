@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, port_of
 from holdfast.kube import Json
-from holdfast.profiles.model import Sentinel
+from holdfast.stores.redis.section import SentinelSection
 
 _PORT, _CLUSTER_PORT, _SENTINEL_PORT = 6379, 16379, 26379
 _SERVERS = re.compile(r"^(redis|redis-stack|redis-stack-server|valkey|keydb) (?!.*sentinel)", re.DOTALL)
@@ -121,7 +121,7 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
     silent_ms = silence[1] if silence else told("DOWN_AFTER_(MS|MILLISECONDS)", r"\d+")
     silent_ms = silent_ms or (_USUAL_SILENCE_MS if monitor else "")
     watching = {**sentinel.entry(watcher, _SENTINEL_PORT), **sentinel.reached(_SENTINEL_PORT)}
-    usual = Sentinel.model_fields
+    usual = SentinelSection.model_fields
     watching |= {"master": master} if master not in ("", usual["master"].default) else {}
     watching |= {"quorum": int(quorum)} if quorum not in ("", str(usual["quorum"].default)) else {}
     entry = {**_entry(one, server), "sentinel": watching}

@@ -1,0 +1,46 @@
+"""What only a PostgreSQL can be asked: its copies, and a former leader that went on alone."""
+
+from __future__ import annotations
+
+from holdfast.base.expect import expect
+from holdfast.base.waiting import Deadline
+from holdfast.runner.grammar import given, then
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast.stores.failover import Failover
+from holdfast.stores.postgres import rejoin, replication_at_rest, writer
+
+
+@then("nothing that only the former leader had stored is left")
+def nothing_is_left(context: BehaveContext) -> None:
+    """No database has it any more, the former leader included."""
+    seen = rejoin.look(context.world, Deadline(context.suite.limits.at_rest))
+    expect(seen, rejoin.has_no_rows_of_its_own(), "Something that no customer was told of is still stored")
+
+
+@then("the remaining copy has every sale before it is confirmed")
+def remaining_copy_is_the_first(context: BehaveContext) -> None:
+    """While the lost one is away, the other one has each sale before it is confirmed."""
+    incident, within = Failover.of(context.world), context.suite.limits.at_rest
+    reason = "The remaining copy did not become the first copy"
+    context.world.eventually(lambda left: rejoin.synchrony(incident, left), rejoin.is_taken_over(), within, reason)
+
+
+@then("every copy has the new data within {limit:Duration}")
+def copies_are_fresh(context: BehaveContext, limit: Duration) -> None:
+    """What was saved last is read in each copy of the database, in time."""
+    replication_at_rest.demand_fresh_copies(context.world, limit)
+
+
+@then("the copies accept no changes of their own")
+def copies_refuse_changes(context: BehaveContext) -> None:
+    """What is written straight to a copy is refused because it can only be read."""
+    attempts = replication_at_rest.try_to_write_to_followers(context.world.installation)
+    expect(attempts, replication_at_rest.are_refused_as_read_only(), "A copy of the database accepts changes")
+
+
+@given("a program on this machine keeps writing to the leading database")
+def somebody_writes_beside_leader(context: BehaveContext) -> None:
+    """In the leading database itself, from its own machine, whatever happens to the others."""
+    system = context.world.installation
+    writer.write_beside(system, context.world.traffic, system.database.leading_pod())

@@ -1,0 +1,30 @@
+"""What only a Redis can be asked: writes without a copy, a value with a lifetime, its memory."""
+
+from __future__ import annotations
+
+from holdfast.base.expect import expect
+from holdfast.runner.grammar import given, then
+from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.world import BehaveContext
+from holdfast.stores.redis import durability, failover, memory
+from holdfast.stores.redis.cluster import redis_of
+
+
+@then("the cache refuses new data within {limit:Duration}")
+def cache_refuses_data(context: BehaveContext, limit: Duration) -> None:
+    """While there is no copy nothing new is accepted, and what was refused is not stored."""
+    seen = failover.refused_writes(context.world, limit)
+    expect(seen, failover.refuses_uncopied(), "The cache accepted data of which it could make no copy")
+
+
+@given("a value is kept on every cache server")
+def value_is_kept(context: BehaveContext) -> None:
+    """It was given to the leader for five minutes, and has reached every copy."""
+    context.world.things.put(durability.keep_value(context.world))
+
+
+@then("no cache server has thrown anything away for want of memory")
+def nothing_is_thrown_away(context: BehaveContext) -> None:
+    """Since its start; and there is room for more."""
+    seen = memory.read_memory(redis_of(context.world.installation))
+    expect(seen, memory.throws_nothing_away(), "The cache has too little memory for what it is given")

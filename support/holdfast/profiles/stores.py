@@ -1,0 +1,62 @@
+"""What a profile says of any store, and the kinds of stores that are installed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from holdfast.base.plugins import Plugins
+from holdfast.profiles.workload import Workload
+
+if TYPE_CHECKING:
+    from holdfast.stores.store import Kind
+
+KINDS: Plugins[Kind] = Plugins("holdfast.stores", "holdfast.stores.*.kind:KIND")
+
+Noun = Literal["database", "cache"]  # what features call a store, whatever its technology
+DATABASE: Noun = "database"
+CACHE: Noun = "cache"
+Rules = Mapping[str, Mapping[str, list[str]]]  # use -> verbs -> kinds, as in runner/rbac.yaml
+
+
+class Server(Workload):
+    """The pods of a store, or of a companion that fails it over."""
+
+    speaks: ClassVar[Literal["sql", "redis", "http"]] = "http"  # how a NetworkPolicy check greets its port
+    by_pod: ClassVar[bool] = False  # whether clients connect to each pod, not to a Service
+    spread: ClassVar[bool] = True  # whether its pods are expected on every node, so that none is moved for a fault
+
+    @property
+    def manager_port(self) -> int:
+        """The port of a failover manager that runs in each pod; 0 when there is none."""
+        return 0
+
+    def labels_behind(self, service: str) -> Mapping[str, str]:
+        """The labels of the pods that this Service must select, where that depends on their role."""
+        del service
+        return {}
+
+
+class StoreSection(Server):
+    """One database or cache."""
+
+    noun: ClassVar[Noun] = DATABASE
+    companion_keys: ClassVar[Mapping[str, str]] = {}  # key of a nested Server -> what follows the store's name for it
+
+    @property
+    def failover(self) -> object:
+        """What replaces a lost primary; false when nothing does."""
+        return self.least > 1
+
+    @property
+    def switchover(self) -> bool:
+        """Whether the primary can be asked to hand over."""
+        return False
+
+    def companions(self, name: str) -> Mapping[str, Workload]:
+        """Further entries of the profile that belong to the store of this name."""
+        return {f"{name} {word}": one for key, word in self.companion_keys.items() if (one := getattr(self, key))}
+
+    def rbac(self) -> list[Rules]:
+        """What a run needs in the store's namespace beyond the usual permissions."""
+        return []

@@ -1,0 +1,202 @@
+"""One failover of any store: its state before, the fault, which member took over, and how long writes were away."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from holdfast.base.expect import expect
+from holdfast.base.matchers import without_complaints
+from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.faults.base import Injection
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.downtime import Moment
+from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.observer.verdicts import Measurement
+from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.scenario.cordons import refuse_cordoned
+from holdfast.scenario.fault_injection import injector, warm_up
+from holdfast.scenario.incident import Figure, Incident, Judged, judge_after_end, keeps_the_promise
+from holdfast.scenario.traffic import DIRECT
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+from holdfast.stores.leaders import demand_one_leader, nothing_stopped, refuse_loss
+from holdfast.stores.store import LOOK_S, Leadership, Store, store_of
+
+# How the primary was lost: it ended, fell silent, went with its node, or handed over; or a replica fell silent.
+Event = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
+MEMBERS: Mapping[str, str] = {DATABASE: "database", CACHE: "cache server"}  # what features call one member
+
+
+@dataclass(slots=True)
+class Failover(Incident):
+    """What is known of one fault in a store. A kind of store may add causes and stricter checks."""
+
+    leader: Pod
+    before: Any  # the store's own view before the fault; here its Leadership
+    noun: str = field(default=DATABASE, kw_only=True)
+    remaining: Pod | None = field(default=None, kw_only=True)  # the replica that stays when another one is lost
+    once: bool = field(default=False, kw_only=True)  # whether the primary was lost once, so that one follows it
+    planned: bool = field(default=False, kw_only=True)  # whether it was asked to hand over
+
+    @property
+    def store(self) -> Store:
+        """What was hit."""
+        return store_of(self.system, self.noun)
+
+    @property
+    def term(self) -> int:
+        """The primary's term or timeline before the fault."""
+        return int(self.before.term)
+
+    def budget(self, event: Event) -> RecoveryBudget:
+        """What the live settings allow for it."""
+        return NOT_DERIVED if event in ("switchover", "lost replica") else self.store.takeover()
+
+    def blame(self, limit: float) -> list[str]:
+        """The settings that make the interruption longer than promised, if there are such."""
+        cause = self.bar.cause(limit) if self.bar is not NOT_DERIVED else ""
+        return [*self.causes] or ([cause] if cause else [])
+
+    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """The settings, and what is wrong with the store now."""
+        del seen
+        return [*self.blame(limit), *self.store.unsettled(Deadline(LOOK_S))]
+
+    def figures(self, limit: float) -> Sequence[Figure]:
+        """The primary before and after."""
+        del limit
+        leader, term = self.led_after()
+        return [("led before", f"{self.leader.name} in term {self.term}"), ("led after", f"{leader} in term {term}")]
+
+    def lost_with(self, node: str) -> list[str]:
+        """Why no replica may take over when this node is lost."""
+        del node
+        return []
+
+    def taken_over(self) -> list[Attempt]:
+        """The writes that were confirmed in a later term, earliest first."""
+        later = [one for one in self.confirmed_after() if term_of(one) > self.term]
+        return sorted(later, key=lambda one: one.end)
+
+    def led_after(self) -> tuple[str, str]:
+        """The member that confirmed last, and its term."""
+        last = max(self.confirmed_after(), key=lambda one: one.end, default=None)
+        return (last.answered_by, str(term_of(last))) if last else ("nobody", "none")
+
+    def promotion_time(self, limit: float | None) -> float:
+        """Seconds to wait for a new primary: what is left of `limit`, or a moment after writes have come back."""
+        if limit is not None:
+            return self.left(limit)
+        self.settle(0.0 if self.bar is NOT_DERIVED else self.bar.seconds)
+        return self.world.suite.limits.at_rest
+
+    def demand_promotion(self, limit: float | None, reason: str) -> None:
+        """Raises Broken unless another member is the primary in time, and has confirmed a write."""
+
+        def complaints(seen: Leadership) -> list[str]:
+            if seen.leader is None or seen.leader.name == self.leader.name:
+                return [*self.blame(limit or math.inf), f"no other member took over from {self.leader.name}: {seen}"]
+            confirming = {one.answered_by for one in self.confirmed_after()}
+            return [] if seen.leader.name in confirming else [f"{seen.leader.name} has confirmed no write"]
+
+        matcher = without_complaints("another primary", complaints)
+        self.world.eventually(self.store.leadership, matcher, self.promotion_time(limit), reason)
+
+    def demand_writes_again(self, limit: float) -> None:
+        """Raises Broken unless writes are confirmed again in time."""
+        demand_writes(self, self.noun, limit)
+
+
+def term_of(attempt: Attempt) -> int:
+    """The term or timeline of a confirmation, which a writer reports in hexadecimal."""
+    return int(attempt.timeline or "0", 16)
+
+
+def begin(world: World, noun: str) -> Failover:
+    """Before the fault, with enough writes confirmed. Raises Refusal when confirmed data could be lost.
+
+    Raises Broken while the failover is paused, since nothing would even restart what has crashed; and when the primary
+    is disputed, since the fault might hit the wrong member.
+    """
+    store = store_of(world.installation, noun)
+    refuse_cordoned(world.installation)
+    if blocked := store.failover_blocked():
+        raise Broken(f"The {noun} would not come back by itself, so {nothing_stopped(world)}.\nSeen:      {blocked}")
+    refuse_loss(world, store)
+    if store.labelled and not injector(world).struck:  # after an earlier fault a member may rightly be silent
+        demand_one_leader(world, store)
+    warm_up(world)
+    return store.incident(world)
+
+
+def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
+    """Raises Broken unless another member leads `limit` seconds after the fault; without one, once writes go on."""
+    incident, reason = Failover.of(world), f"No other {MEMBERS[noun]} took over"
+    if incident.noun != noun:
+        raise Unknown(f"the fault has hit the {incident.noun}, not the {noun}")
+    incident.demand_promotion(limit, reason if limit is None else f"{reason} within {limit:g} s")
+
+
+def demand_writes_again(world: World, noun: str, limit: float) -> None:
+    """Raises Broken unless the store confirms writes again in time after the fault, whatever that has hit."""
+    if incident := world.find_incident(Failover):
+        incident.demand_writes_again(limit)
+    else:
+        demand_writes(world.incident, noun, limit)
+
+
+def demand_writes(incident: Incident, noun: str, limit: float, what: Callable[[], str] = str) -> None:
+    """Judges the downtime of the writers. `what` may tell, afterwards, more exactly what the store did not do."""
+    judged = incident.judge(limit)
+    reason = f"The {noun} {what() or 'did not accept new data'} again in time: {judged.verdict.reason}"
+    expect(judged, keeps_the_promise(f"writes confirmed within {limit:g} s"), reason)
+
+
+@dataclass(frozen=True, slots=True)
+class SecondFailure:
+    """The member that had taken over, and its loss."""
+
+    lost: Pod
+    injection: Injection
+    at: Moment
+
+
+def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Judged:
+    """Whether writes were confirmed again for good `limit` seconds after the new primary was lost, too."""
+    figures = [
+        ("counted from", "the second failure"),
+        ("budget of each failure", str(incident.budget("takeover"))),
+        ("lost second", second.lost.name),
+        ("seconds between the failures", f"{second.at.after - incident.fault:.1f}"),
+        ("proof of the second failure", second.injection.proof),
+        ("led last", " in term ".join(incident.led_after())),
+    ]
+    return incident.judge(limit, second.at, incident.blame(limit / 2), figures)  # each takeover may take half of it
+
+
+def judge_after_leader(incident: Incident, limit: float) -> Judged:
+    """Whether writes held again `limit` s after the first direct write that holds, so after the leader was back."""
+    incident.settle(limit)
+    direct = incident.measure(DIRECT).bounds.worst
+    if direct is None or not direct.recovered:
+        raise Unknown("the leader was not seen to be away and to come back")
+    first = next(one for one in incident.traffic.stop().attempts(DIRECT) if one.ok and one.end == direct.back)
+    frozen = incident.injection.fault.seconds
+    back = f"{direct.back - incident.fault:.1f} s after the freeze of {frozen:g} s"
+    return incident.judge(limit, Moment(first.start, first.end), figures=[("leader back", back)])
+
+
+def _after_the_second(world: World, limit: float) -> Judged:
+    return judge_second(Failover.of(world), world.things.get(SecondFailure), limit)
+
+
+# From when on the time counts in which customers are served again, in the words of the features.
+MOMENTS: Mapping[str, Callable[[World, float], Judged]] = {
+    "after the second loss": _after_the_second,
+    "after the database is back": lambda world, limit: judge_after_leader(world.incident, limit),
+    "after the connection is back": lambda world, limit: judge_after_end(world.incident, limit),
+    "after the failure has ended": lambda world, limit: judge_after_end(world.incident, limit),
+}

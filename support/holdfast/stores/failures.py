@@ -1,0 +1,183 @@
+"""The faults of any store, each written once and aimed by role."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Literal
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import PodsKilled
+from holdfast.faults.nodes import NodeCutOff, NodePowerOff
+from holdfast.faults.volumes import VolumeFull
+from holdfast.observer import recovery_budget
+from holdfast.observer.downtime import Moment
+from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, node_faults, shaken_by_loss_of
+from holdfast.scenario.incident import let_happen
+from holdfast.scenario.world import World
+from holdfast.stores.failover import MEMBERS, Failover, SecondFailure, begin
+from holdfast.stores.leaders import demand_one_leader, refuse_loss
+from holdfast.stores.store import store_of
+
+_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+_NODE_BACK_S = 300.0  # a machine gets its power back then at the latest, also when the suite has died
+_TAKEOVER_S = 30.0  # until another member leads: what the general features promise for one failure
+_NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
+
+
+def lose_leader(world: World, noun: str, loss: str) -> Failover:
+    """The primary is killed: restarted in its pod, or replaced."""
+    incident = begin(world, noun)
+    incident.once = True
+    fault, budget = incident.store.lost(incident.leader, loss), incident.budget("restart")
+    incident.traffic.thicken(world.suite.limits.warm_up)
+    incident.strike(fault, budget)
+    incident.traffic.thin_out()
+    return incident
+
+
+def crash(world: World, noun: str) -> None:
+    """The only member crashes and is restarted in its pod. Raises Unknown when there are several."""
+    store = store_of(world.installation, noun)
+    members = store.ready_pods()
+    if len(members) != 1:
+        raise Unknown(f"{len(members)} members of the {noun} are ready: a step must say which of them crashes")
+    let_happen(world, store.lost(members[0], "killed"), members)
+
+
+def freeze(world: World, noun: str, whom: Literal["primary", "replicas", "all"], seconds: float) -> Failover:
+    """These members are stopped, and go on later as if nothing had happened."""
+    incident = begin(world, noun)
+    store = incident.store
+    pods = {"primary": lambda: [incident.leader], "replicas": store.followers, "all": store.ready_pods}[whom]()
+    if not pods:
+        raise Unknown(f"the {noun} has no replica: {incident.before}")
+    return incident.strike(store.frozen(pods, seconds), incident.budget("takeover"), pods)
+
+
+def freeze_follower(world: World, noun: str, role: Literal["synchronous", "other"], seconds: float) -> Failover:
+    """One replica is stopped. Where the primary waits for none by name, any of them counts as the synchronous one."""
+    incident = begin(world, noun)
+    named = incident.store.synchronous()
+    pods = sorted(incident.store.followers(), key=lambda pod: (pod.name not in named, pod.name))
+    if len(pods) < (1 if role == "synchronous" else 2):
+        raise Unknown(f"there is no {role} replica; replicas: {', '.join(pod.name for pod in pods) or 'none'}")
+    lost = pods[0] if role == "synchronous" else pods[-1]
+    incident.remaining = next((pod for pod in pods if pod is not lost), None)
+    return incident.strike(incident.store.frozen([lost], seconds), incident.budget("lost replica"), [lost])
+
+
+def fill_volume(world: World, noun: str, seconds: float) -> Failover:
+    """The primary's volume has no space left. Raises Unknown when the profile names no volume."""
+    incident = begin(world, noun)
+    incident.shows_late, volume = True, incident.store.entry.volume
+    if volume is None:
+        raise Unknown(f"the profile does not say where a member of the {noun} has its volume (key `volume`)")
+    fault = VolumeFull(incident.store.place(incident.leader), volume.path, seconds)
+    return incident.strike(fault, incident.budget("restart"))
+
+
+def cut_power(world: World, noun: str) -> Failover:
+    """The primary's node loses its power."""
+    incident = begin(world, noun)
+    return _lose_node(incident, NodePowerOff(node_faults(world), incident.leader.node, _NODE_BACK_S))
+
+
+def cut_off(world: World, noun: str, seconds: float) -> Failover:
+    """The primary's node is cut off from the others in both directions."""
+    incident = begin(world, noun)
+    incident.missing = "missing after the cut was healed"
+    return _lose_node(incident, NodeCutOff(node_faults(world), incident.leader.node, seconds))
+
+
+def _lose_node(incident: Failover, fault: Fault) -> Failover:
+    shaken = shaken_by_loss_of(incident.system, incident.leader.node)
+    incident.causes = [*incident.causes, *incident.lost_with(incident.leader.node)]
+    return incident.strike(fault, incident.budget("lost node"), shaken)
+
+
+def ask_for_handover(world: World, noun: str) -> Failover:
+    """A switchover under traffic: to the synchronous replica, or to the one that the store chooses."""
+    incident = begin(world, noun)
+    incident.planned, named = True, incident.store.synchronous()
+    ready = [pod.name for pod in incident.store.ready_pods() if [pod.name] == named]
+    fault = incident.store.switchover(incident.leader, next(iter(ready), ""), awaited=False)
+    return incident.strike(fault, incident.budget("switchover"))
+
+
+def lose_successor(world: World, loss: str) -> SecondFailure:
+    """Waits until another member has confirmed, and strikes it down at once. Raises Broken when nobody takes over."""
+    incident = Failover.of(world)
+    name = await_successor(incident)
+    pod = next((one for one in incident.store.pods() if one.name == name), None)
+    if pod is None:
+        raise Unknown(f"{name} has confirmed a write and cannot be found")
+    run = incident.traffic.run
+    injection = injector(world).inject(incident.store.lost(pod, loss), [run, *incident.traffic.others], [pod])
+    before = run.marks[injection.before]
+    return SecondFailure(pod, injection, Moment(before, run.marks.get(injection.after, before)))
+
+
+def await_successor(incident: Failover) -> str:
+    """Waits until another member has confirmed a write; its name. Raises Broken with the cause when nobody does."""
+    former = incident.leader.name
+
+    def look(_: Deadline) -> list[str]:
+        return [one.answered_by for one in incident.taken_over() if one.answered_by != former]
+
+    def complaints(names: Sequence[str]) -> list[str]:
+        return [] if names else [*incident.blame(_TAKEOVER_S), f"nobody took over from {former}"]
+
+    def pause(deadline: Deadline) -> None:
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
+
+    matcher: ComplaintMatcher[list[str]] = without_complaints("another member that confirms", complaints)
+    reason = f"No other {MEMBERS[incident.noun]} took over"
+    return incident.world.eventually(look, matcher, _TAKEOVER_S, reason, pause=pause)[-1]
+
+
+def lose_all(world: World, noun: str) -> Failover:
+    """Every member is killed and deleted at the same moment; they come back with their data."""
+    store = store_of(world.installation, noun)
+    refuse_loss(world, store, store.not_persistent)
+    incident, members = begin(world, noun), store.ready_pods()
+    fault = PodsKilled(store.system.namespace, [pod.name for pod in members])
+    return incident.strike(fault, recovery_budget.delivered(), members)
+
+
+def restart_all_members(world: World, noun: str) -> None:
+    """Every member is deleted with its grace period, all at once; they come back with their data."""
+    store, ready = store_of(world.installation, noun), injector(world)
+    refuse_loss(world, store, store.not_persistent)
+    for pod in store.ready_pods():
+        ready.inject(store.lost(pod), [], [pod], alongside=True)
+    ready.end_all()
+    store.await_rejoin(world, FULL_STRENGTH_S)
+
+
+def leader_off_control_plane(world: World) -> None:
+    """Switches the database over if its primary is on a control plane node, which no fault may hit."""
+    system = world.installation
+    carrying = {body["metadata"]["name"] for body in system.cluster.list("nodes", labels=_CONTROL_PLANE)}
+    if system.database.leading_pod().node in carrying:
+        hand_over(world, carrying)
+
+
+def hand_over(world: World, avoided: set[str]) -> None:
+    """Switches the database over to a member on none of these nodes, and waits until it has settled.
+
+    Raises Unknown when no member there may take over.
+    """
+    database = world.installation.database
+    if not injector(world).struck:  # as before a failover
+        demand_one_leader(world, database)
+    leader, named = database.leading_pod(), database.synchronous()
+    candidates = [pod for pod in database.followers() if pod.node not in avoided and (pod.name in named or not named)]
+    if not candidates:
+        raise Unknown(f"{leader.name} leads on {leader.node}, and no member on a suitable node may take over")
+    injector(world).once(database.switchover(leader, candidates[0].name, awaited=True), [leader])
+    database.await_rejoin(world, FULL_STRENGTH_S)
+    serving: ComplaintMatcher[list[str]] = without_complaints("an answer from every instance", lambda silent: silent)
+    reason = "The application does not serve after the leader role was handed over"
+    world.eventually(lambda _: world.installation.unserved(), serving, FULL_STRENGTH_S, reason)

@@ -1,0 +1,88 @@
+"""PostgreSQL as a kind of store."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.observer.ledger import StoredRow
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.victim import Victim, keep, strike
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+from holdfast.stores.postgres import backup, discovery, failures, ledger, rejoin, tables, writer
+from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.stores.postgres.section import MANAGERS, PostgresSection
+from holdfast.stores.postgres.view import follow_one_leader
+from holdfast.stores.store import LOOK_S, Kind
+
+
+class PostgresStore(Postgres):
+    """The cluster with its writers, its ledger and its failover."""
+
+    def write(self) -> Traffic:
+        """Rows into the suite's own table, each on a new connection to the Service for writes."""
+        return writer.write(self.system)
+
+    def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
+        """The rows of the customers and of the suite's own writers. Raises QuestionFailed."""
+        return ledger.rows_at(self, pod.ip, traffic)
+
+    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+        """By the primary's position in the write-ahead log."""
+        del world
+        position = str(self.sql.value(leader.ip, ledger.WRITTEN))
+        for pod in replicas:
+            ledger.catch_up(self, pod, position)
+
+    def incident(self, world: World) -> PostgresFailover:
+        """With the manager's live settings."""
+        view = self.view(Deadline(LOOK_S))
+        if view.leader is None or not view.timeline:
+            raise Unknown(f"the database has no primary before the fault: {view}")
+        settings = self.manager.timing(view.settings, self.system.clients())
+        return PostgresFailover(world, world.traffic, view.leader.pod, view, settings)
+
+    def await_rejoin(self, world: World, within: float) -> None:
+        """Every member streams from one primary."""
+        matcher = follow_one_leader(self.entry.least - 1)
+        world.eventually(self.view, matcher, within, "The former leader does not follow again")
+
+    def demand_complete(self, world: World, within: float) -> None:
+        """A former primary that has diverged must also have given up its own rows."""
+        if world.things.find(rejoin.Divergence):
+            rejoin.demand_return(world, within)
+        else:
+            super().demand_complete(world, within)
+
+    def demand_no_second_leader(self, seconds: float) -> None:
+        """By SQL, labels and the leader record."""
+        rejoin.demand_no_second_leader(self, seconds)
+
+
+KIND = Kind(
+    "PostgreSQL",
+    PostgresSection,
+    PostgresStore,
+    runs=discovery.server_of,
+    discover=discovery.databases,
+    resources=discovery.resources,
+    promises="postgres",
+    needs={
+        "failover": "a PostgreSQL with a failover manager",
+        "backup": "a PostgreSQL whose backups the profile names",
+        **{key: f"a PostgreSQL with the key `{key}`" for key in MANAGERS},
+    },
+    victims=[
+        Victim("the watchdog of the leading database", troubles={"freezes": strike(failures.freeze_supervisor)}),
+        Victim("the former leader", {"stores something that no customer is told about": keep(failures.go_own_way)}),
+        Victim("the application", troubles={"is cut off from the database": strike(failures.cut_application_off)}),
+    ],
+    words={
+        "Subjects": {
+            "the backups": lambda world: backup.read_latest(world.installation),
+            "the databases": lambda world: tables.look_up(world.installation),
+        }
+    },
+)

@@ -1,0 +1,5 @@
+"""CloudNativePG as the manager of a PostgreSQL."""
+
+from holdfast.kube import kinds
+
+kinds.register(kinds.Kind("postgresql.cnpg.io/v1", "Cluster", "clusters"))

@@ -1,0 +1,72 @@
+"""A planned switchover through the status of the Cluster object."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to
+
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import LeavesNothing
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube.client import Cluster
+from holdfast.kube.rbac import Permission
+
+
+@dataclass(slots=True)
+class OperatorAsked(LeavesNothing):
+    """A planned handover of the leader role that CloudNativePG is asked for, as its own command does it.
+
+    Where it is not `awaited`, whether it comes about is for the promise to say.
+    """
+
+    namespace: str
+    database: str  # its object of the kind Cluster
+    leader: str
+    candidate: str
+    awaited: bool
+    kind: str = field(default="database-switchover", init=False)
+    seconds: float = field(default=0.0, init=False)
+    why: str = field(default="every member may lead", init=False)
+
+    @property
+    def target(self) -> str:
+        """From whom, to whom."""
+        return f"leader {self.leader} to {self.candidate}"
+
+    def rights(self) -> Sequence[Permission]:
+        """Changing what the operator has noted."""
+        return [
+            Permission("get", "clusters", self.namespace),
+            Permission("patch", "clusters", self.namespace, "status"),
+        ]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The leader is who is said to be, and there is somebody to hand over to."""
+        found = self._leader(cluster)
+        if found != self.leader or not self.candidate:
+            wish = f"{self.leader} cannot hand over to {self.candidate or 'nobody'}"
+            raise FaultFailed(f"{found or 'nobody'} leads, and {wish}")
+        return f"{found} leads"
+
+    def inject(self, cluster: Cluster) -> None:
+        """Asks for the handover."""
+        now = cluster.now().isoformat(timespec="microseconds")  # the operator wants them
+        wish = {"targetPrimary": self.candidate, "targetPrimaryTimestamp": now}
+        cluster.patch("clusters", self.database, {"status": wish}, self.namespace, subresource="status")
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """The candidate leads, if that is awaited."""
+        if not self.awaited:
+            return f"the operator was asked to replace {self.leader} by {self.candidate}"
+
+        def look(_: Deadline) -> str:
+            return self._leader(cluster)
+
+        found = seen(look, equal_to(self.candidate), within, "Another database member must lead")
+        return f"{found} leads instead of {self.leader}"
+
+    def _leader(self, cluster: Cluster) -> str:
+        body = cluster.get("clusters", self.database, self.namespace)
+        return str(body.get("status", {}).get("currentPrimary", ""))

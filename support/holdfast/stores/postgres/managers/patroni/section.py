@@ -1,0 +1,32 @@
+"""What a profile says of Patroni."""
+
+from __future__ import annotations
+
+from pydantic import Field
+
+from holdfast.stores.postgres.section import ManagerSection
+
+
+class PatroniSection(ManagerSection):
+    """Patroni, which runs beside each member."""
+
+    scope: str = Field("", pattern=r"^(\w[\w.-]*)?$")
+    """the name of the cluster in Patroni's own records; empty: that of the StatefulSet"""
+    port: int = Field(8008, ge=0, le=65535)
+    """the port of Patroni's API"""
+    role_label: str = "role"
+    """the label that tells an instance's role"""
+    leader: str = "primary"
+    """the value of that label at the leader; Patroni before version 4 says master"""
+    follower: str = "replica"
+    """the value of that label at the others"""
+
+    @property
+    def roles(self) -> tuple[str, str, str]:
+        """As the profile names them."""
+        return self.role_label, self.leader, self.follower
+
+    @property
+    def api_port(self) -> int:
+        """Of its REST API."""
+        return self.port

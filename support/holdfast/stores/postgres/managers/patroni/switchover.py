@@ -1,0 +1,103 @@
+"""A planned switchover through the REST API of Patroni."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to, not_
+
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import LeavesNothing
+from holdfast.faults.processes import InOneContainer, Place
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube.client import Cluster
+
+_COMMAND_S = 30.0  # seconds; Patroni answers a handover when it is done
+# The password is in the container's environment and stays there.
+_SWITCHOVER = (
+    'curl --silent --show-error --fail-with-body --user "$PATRONI_RESTAPI_USERNAME:$PATRONI_RESTAPI_PASSWORD" '
+    '--request POST --data "$1" http://localhost:{port}/switchover'
+)
+_LEADER = "curl --silent --max-time 3 http://localhost:{port}/cluster"
+_HTTP_ERROR = 22  # how curl ends when the answer is a refusal
+
+
+class _Refused(FaultFailed):
+    """The answer was no."""
+
+
+@dataclass(slots=True)
+class DatabaseSwitchover(InOneContainer, LeavesNothing):
+    """A planned handover of the leader role, asked for in `place`, to `candidate` or to whom the supervisor chooses."""
+
+    place: Place
+    leader: str
+    candidate: str = ""
+    port: int = 8008  # of the supervisor's API
+    kind: str = field(default="database-switchover", init=False)
+    seconds: float = field(default=0.0, init=False)
+    why: str = field(default="every member may lead", init=False)
+
+    @property
+    def target(self) -> str:
+        """From whom, to whom."""
+        return f"leader {self.leader}{' to ' + self.candidate if self.candidate else ''}"
+
+    def precheck(self, cluster: Cluster) -> str:
+        """The leader is who is said to be."""
+        found = self._leader(cluster)
+        if found != self.leader:
+            raise FaultFailed(f"{found or 'nobody'} leads, not {self.leader}")
+        return f"{found} leads"
+
+    def inject(self, cluster: Cluster) -> None:
+        """Asks for the handover and waits for the answer."""
+        wish = {"leader": self.leader} | ({"candidate": self.candidate} if self.candidate else {})
+        _sh(cluster, self.place, _SWITCHOVER.format(port=self.port), json.dumps(wish))
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Another member leads."""
+
+        def look(_: Deadline) -> str:
+            return self._leader(cluster) or self.leader  # nobody leads for a moment: not handed over yet
+
+        wanted = equal_to(self.candidate) if self.candidate else not_(equal_to(self.leader))
+        found = seen(look, wanted, within, "Another database member must lead")
+        return f"{found} leads instead of {self.leader}"
+
+    def _leader(self, cluster: Cluster) -> str:
+        members = json.loads(_sh(cluster, self.place, _LEADER.format(port=self.port), "")).get("members", [])
+        return next((str(one["name"]) for one in members if one.get("role") in ("leader", "master")), "")
+
+
+@dataclass(slots=True)
+class HandoverAsked(DatabaseSwitchover):
+    """A planned handover that is asked for and no more: whether it came about is for the promise to say."""
+
+    answer: str = field(default="", init=False)  # what the supervisor said, in its own words
+
+    def inject(self, cluster: Cluster) -> None:
+        """Asks for the handover; a refusal is an answer. Raises FaultFailed when none came."""
+        try:
+            DatabaseSwitchover.inject(self, cluster)
+            self.answer = "accepted"
+        except _Refused as refused:
+            self.answer = str(refused)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """The supervisor has answered."""
+        del cluster, within
+        return f"the supervisor of {self.leader} was asked: {self.answer}"
+
+
+def _sh(cluster: Cluster, place: Place, script: str, argument: str) -> str:
+    command = ["sh", "-c", script, "sh", argument]
+    answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
+    told = f"{place}: {' '.join((answer.stderr + answer.stdout).split())}"
+    # Who is not known is not refused: nothing was decided.
+    if answer.code == _HTTP_ERROR and "error: 401" not in answer.stderr:
+        raise _Refused(told)
+    if answer.code:
+        raise FaultFailed(told)
+    return answer.stdout

@@ -1,0 +1,135 @@
+"""What a profile says of a PostgreSQL, and the managers that are installed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from pydantic import Field, create_model
+
+from holdfast.base.plugins import Plugins
+from holdfast.profiles.model import Account
+from holdfast.profiles.section import Plugged, Section
+from holdfast.profiles.stores import Rules, StoreSection
+from holdfast.profiles.values import Name, NameOrEmpty
+from holdfast.profiles.workload import Operated
+
+if TYPE_CHECKING:
+    from holdfast.stores.postgres.manager import ManagerKind
+
+MANAGERS: Plugins[ManagerKind] = Plugins("holdfast.postgres_managers", "holdfast.stores.postgres.managers.*.kind:KIND")
+
+
+class DatabaseAccount(Account):
+    """The account of the suite's own: it may read how the members follow each other, and write to a table."""
+
+    table_schema: str = Field("", pattern=r"^([a-z_][a-z0-9_]*)?$")
+    """a schema that has the table `ledger` already; empty: the suite makes one in `holdfast`, and removes it again"""
+
+
+class Backup(Section):
+    """Who makes backups of a database, and how fresh the latest was agreed to be."""
+
+    cronjob: Name
+    """the CronJob that makes them"""
+    at_most_hours: float = Field(25, gt=0)
+    """how old the latest good one may be"""
+
+
+class ManagerSection(Section):
+    """What a profile says of a failover manager."""
+
+    @property
+    def roles(self) -> tuple[str, str, str]:
+        """The pod label that tells the role, and its values on the primary and on a replica."""
+        raise TypeError(f"{type(self).__name__} must say how its pods are labelled")
+
+    @property
+    def api_port(self) -> int:
+        """The port of its API in each member's pod; 0 when it runs elsewhere."""
+        return 0
+
+    @property
+    def operated(self) -> Operated | None:
+        """The custom resource that owns the pods, if it is an operator."""
+        return None
+
+    def write_service(self, name: str) -> str:
+        """The usual name of the Service for writes."""
+        return name
+
+    def rbac(self) -> Rules:
+        """The permissions that asking it needs."""
+        return {}
+
+
+def _manager_key(key: str) -> Any:
+    section = Plugged.of(lambda: MANAGERS[key].section)
+    return section | None, Field(None, description="its failover manager; without any, no failover is promised")
+
+
+if TYPE_CHECKING:
+    _Managed = StoreSection
+else:
+    _Managed = create_model("Managed", __base__=StoreSection, **{key: _manager_key(key) for key in MANAGERS})
+
+
+class PostgresSection(_Managed):
+    """A PostgreSQL: `service` leads to the primary."""
+
+    speaks = "sql"
+
+    port: int = Field(5432, ge=0, le=65535)
+    """the port of every member"""
+    followers: NameOrEmpty = ""
+    """the Service that leads to the replicas"""
+    account: DatabaseAccount
+    """the account that the suite uses there"""
+    backup: Backup | None = None
+    """what makes backups; without it none is promised"""
+    tables: dict[str, str] = {}
+    """table that must exist -> its parent table, whose rows its own refer to; empty: it has none"""
+
+    @property
+    def manager(self) -> str:
+        """The key of its failover manager; empty when it has none."""
+        return next((key for key in MANAGERS if getattr(self, key)), "")
+
+    @property
+    def failover(self) -> ManagerSection | None:
+        """That manager's section."""
+        return getattr(self, self.manager) if self.manager else None
+
+    @property
+    def switchover(self) -> bool:
+        """Every manager can."""
+        return bool(self.manager)
+
+    @property
+    def operated(self) -> Operated | None:
+        """The custom resource of an operator."""
+        return self.failover.operated if self.failover else None
+
+    @property
+    def manager_port(self) -> int:
+        """The port of the manager's API in each pod."""
+        return self.failover.api_port if self.failover else 0
+
+    @property
+    def services(self) -> Mapping[str, frozenset[int]]:
+        """The Services for writes and for reads; the first has its usual name unless the profile says another."""
+        usual = self.failover.write_service(self.name) if self.failover else self.name
+        writes = super().services or {usual: frozenset({self.port})}
+        return {**writes, **({self.followers: frozenset({self.port})} if self.followers else {})}
+
+    def labels_behind(self, service: str) -> Mapping[str, str]:
+        """Replicas stand behind `followers`, the primary behind every other Service."""
+        if self.failover is None:
+            return {}
+        label, primary, replica = self.failover.roles
+        return {label: replica if service == self.followers else primary}
+
+    def rbac(self) -> list[Rules]:
+        """Its manager's, and reading the CronJob of its backups."""
+        backups: list[Rules] = [{"look": {"get": ["cronjobs"]}}] if self.backup else []
+        return [*backups, self.failover.rbac()] if self.failover else backups

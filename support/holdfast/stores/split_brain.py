@@ -1,0 +1,84 @@
+"""Split brain: whether two members of a store were ever the primary at the same time."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.observer.overlap import Seen, judge_overlap, terms
+from holdfast.observer.run import ProbeRun
+from holdfast.scenario.incident import Judged, keeps_the_promise
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.stores import ledger
+from holdfast.stores.failover import Failover, term_of
+from holdfast.stores.store import store_of
+from holdfast.stores.words import ROLES
+
+_WATCHED_S = 20.0  # seconds in which no second leader may appear once all is calm: a lease, the longest way to lead
+
+
+@dataclass(frozen=True, slots=True)
+class Holders:
+    """What speaks for a second holder of a role since the failure."""
+
+    doubled: Sequence[str]
+
+
+def look(world: World, role: str) -> Holders:
+    """Raises Unknown when too little was seen to say anything."""
+    return Holders(store_of(world.installation, ROLES[role]).second_leaders(world))
+
+
+def were_held_by_one() -> ComplaintMatcher[Holders]:
+    """Matches when nothing speaks for a second holder."""
+    return without_complaints("one at a time", lambda seen: seen.doubled)
+
+
+def signs(world: World) -> list[str]:
+    """Every sign of a second leader since the fault: by confirmations, by timelines, and by a look of some seconds."""
+    incident = Failover.of(world)
+    judged = judge_one_at_a_time(incident)
+    found = list(keeps_the_promise("one member at a time").complaints(judged))
+    found += turns(incident) if incident.once else []
+    incident.store.await_rejoin(world, world.suite.limits.rejoin)
+    try:
+        incident.store.demand_no_second_leader(_WATCHED_S)
+    except Broken as second:
+        found.append(str(second).replace("\n", " "))
+    return found
+
+
+def judge_one_at_a_time(incident: Failover) -> Judged:
+    """Whether at any moment two members confirmed, by the member and timeline stored with each confirmation."""
+    incident.traffic.stop_all()
+    found = terms([_seen_by(run, incident.traffic) for run in (incident.traffic.run, *incident.traffic.others)])
+    figures = [("term", str(term)) for term in found]
+
+    def nothing_lost() -> bool:
+        read = ledger.read_at_leader(incident)
+        return bool(read.verdicts) and not any(one.lost for one in read.verdicts)
+
+    judged = Judged(judge_overlap(found, nothing_lost), incident.why_missing(), figures)
+    return judged.attach("Who confirmed when")
+
+
+def _seen_by(run: ProbeRun, traffic: Traffic) -> Seen:
+    attempts = traffic.named(run.attempts())
+    return Seen([one.moved(run.to_suite_time(0.0)) for one in attempts], run.clock.uncertainty)
+
+
+def turns(incident: Failover) -> list[str]:
+    """A leader that was lost once is followed once: it restarts in its place, or another member is promoted.
+
+    Some managers promote it anew after a restart, others keep its timeline. Raises Unknown when nothing
+    was confirmed after the loss.
+    """
+    later = incident.taken_over() or incident.confirmed_after()
+    found = list(dict.fromkeys((one.answered_by, term_of(one)) for one in later))
+    if not found:
+        raise Unknown("nothing was confirmed after the leader was lost")
+    told = ", ".join(f"{member} on timeline {timeline}" for member, timeline in found)
+    return [] if len(found) == 1 else [f"more than one member or timeline confirmed: {told}"]

@@ -1,0 +1,199 @@
+"""The seam for stores: what holdfast must know of a technology to fail it over and judge the result."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING, ClassVar
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline, Unknown, throughout
+from holdfast.clients.sql import SqlClient
+from holdfast.discovery import namespace, workload
+from holdfast.faults.base import Fault
+from holdfast.kube.workloads import is_on_claim
+from holdfast.observer.ledger import LedgerVerdict, StoredRow
+from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.profiles.section import Section
+from holdfast.profiles.stores import DATABASE, StoreSection
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.victim import Victim
+from holdfast.scenario.workloads import Pod, Workload
+from holdfast.scenario.world import World
+
+if TYPE_CHECKING:
+    from holdfast.stores.failover import Failover
+
+LOOK_S = 10.0  # seconds for one look at all members
+_EVERY_S = 1.0  # seconds between two looks for a second primary
+
+
+@dataclass(frozen=True, slots=True)
+class Leadership:
+    """What all members, and the records of their manager, say at one moment."""
+
+    seen: str
+    disputes: Sequence[str]  # why it is not certain that there is exactly one primary
+    copies: int  # the number of replicas
+    gaps: Sequence[str]  # what keeps a replica from taking over
+    leader: Pod | None = None
+    term: int = 0  # rises with each election or promotion; 0 where the store has no such number
+
+    def __str__(self) -> str:
+        return self.seen
+
+
+class Store(Workload, ABC):
+    """One database or cache with a primary and replicas. Four methods are required; the others have defaults."""
+
+    entry: StoreSection
+    # Whether pod labels tell the primary: where two programs set them in turn, one look is not enough.
+    labelled: ClassVar[bool] = False
+
+    @abstractmethod
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """Asks every member. A silent one is a dispute or a gap; raises AccessDenied if holdfast is kept out."""
+
+    @abstractmethod
+    def risks(self, deadline: Deadline) -> list[str]:
+        """The settings by which a confirmed write could be lost with the primary. No fault is injected then."""
+
+    @abstractmethod
+    def write(self) -> Traffic:
+        """Starts open-loop writers in the observer, and registers the removal of what they write."""
+
+    @abstractmethod
+    def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
+        """What this very member has of the traffic's writes. Raises Unknown when it does not answer."""
+
+    def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
+        """Waits until the replicas have applied what the primary has now. The writers have stopped."""
+        del leader, replicas
+        self.await_rejoin(world, world.suite.limits.rejoin)
+
+    def takeover(self) -> RecoveryBudget:
+        """How long its live settings allow for replacing a silent primary."""
+        return NOT_DERIVED
+
+    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """A planned change of the primary, to `candidate` if one is named. `awaited`: its proof is the new primary."""
+        del leader, candidate, awaited
+        raise Unknown(f"holdfast cannot ask the {self.name} for a switchover")
+
+    def synchronous(self) -> list[str]:
+        """The replicas that the primary waits for by name; only they may take over. Empty: any may."""
+        return []
+
+    def incident(self, world: World) -> Failover:
+        """Its state just before a fault. Raises Unknown when there is no primary."""
+        from holdfast.stores.failover import Failover  # which is built on this module
+
+        seen = self.leadership(Deadline(LOOK_S))
+        if seen.leader is None:
+            raise Unknown(f"the {self.name} has no primary before the fault: {seen}")
+        return Failover(world, world.traffic, seen.leader, seen, noun=self.entry.noun)
+
+    def leading_pod(self) -> Pod:
+        """The primary. Raises Unknown when there is none."""
+        seen = self.leadership(Deadline(LOOK_S))
+        if seen.leader is None:
+            raise Unknown(f"the {self.name} has no primary: {seen}")
+        return seen.leader
+
+    def followers(self) -> list[Pod]:
+        """The ready replicas."""
+        leader = self.leading_pod()
+        return [pod for pod in self.ready_pods() if pod.uid != leader.uid]
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """The primary is disputed, or a replica is missing or behind."""
+        seen = self.leadership(deadline)
+        return [*seen.disputes, *seen.gaps]
+
+    def problems(self, deadline: Deadline) -> list[str]:
+        """Missing pods, and whatever is unsettled."""
+        return [*super().problems(deadline), *self.unsettled(deadline)]
+
+    def await_rejoin(self, world: World, within: float) -> None:
+        """Raises Broken unless every member follows one primary again in time."""
+        whole: ComplaintMatcher[list[str]] = without_complaints("one primary that every replica follows", list)
+        world.eventually(self.unsettled, whole, within, f"The {self.name} is not complete again")
+
+    def demand_complete(self, world: World, within: float) -> None:
+        """The same, counted from the end of a fault that lasts."""
+        if incident := world.find_incident(Incident):
+            incident.await_end()
+        self.await_rejoin(world, within)
+
+    def demand_no_second_leader(self, seconds: float) -> None:
+        """Raises Broken when the primary is disputed at any look during this time."""
+        alone: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda seen: seen.disputes)
+        throughout(self.leadership, alone, seconds, "A second leader has appeared", every=_EVERY_S)
+
+    def second_leaders(self, world: World) -> Sequence[str]:
+        """Every sign of two primaries at once since the fault."""
+        from holdfast.stores import split_brain  # which is built on this module
+
+        return split_brain.signs(world)
+
+    def not_persistent(self) -> list[str]:
+        """Names the members whose data lies on no PersistentVolumeClaim; empty when all data outlives its pod."""
+        if not (pods := self.ready_pods()):
+            raise Unknown(f"no member of the {self.name} is ready to tell where it keeps its data")
+        folder, container = self.data_folders(pods[0])[0], self.entry.container
+        bodies = self.system.parts.bodies(self.name)
+        lost = sorted(body["metadata"]["name"] for body in bodies if not is_on_claim(body, container, folder))
+        return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(lost)}"] if lost else []
+
+    def failover_blocked(self) -> str:
+        """The setting that keeps anything from taking over or restarting, if there is one."""
+        return ""
+
+    def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
+        """For a diagnosis: its failover settings and history, and those that make a takeover slower than `limit`."""
+        del limit
+        return (), ()
+
+    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+        """The cause that the pattern of lost writes shows, if it shows one."""
+        del verdicts
+        return ()
+
+    @property
+    def sql(self) -> SqlClient:
+        """Reads any member."""
+        raise Unknown(f"the {self.name} speaks no SQL")
+
+    @property
+    def own_sql(self) -> SqlClient:
+        """Writes to the suite's own table, and to nothing else."""
+        return self.sql
+
+
+@dataclass(frozen=True, slots=True)
+class Kind:
+    """One technology. Its name, the key in a profile, is that of its folder or of its entry point `holdfast.stores`."""
+
+    title: str  # such as "PostgreSQL"
+    section: type[StoreSection]
+    store: type[Store]
+    # For `holdfast discover`: whether a workload is of this technology, and the profile's entries for a namespace.
+    runs: Callable[[workload.Workload], object] = lambda _: False
+    discover: Callable[[namespace.Namespace, Sequence[workload.Workload]], Iterable[workload.Found]] = lambda *_: ()
+    # Custom resources that `discover` reads -> a pod label without which failing to read them is not worth telling.
+    resources: Callable[[], Mapping[str, str]] = dict
+    promises: str = DATABASE  # the folder of general features that `discover` proposes
+    companions: Mapping[type[Section], type[Workload]] = field(default_factory=dict)
+    needs: Mapping[str, str] = field(default_factory=dict)  # attribute of the section -> meaning of @needs.<key>.<it>
+    steps: Sequence[Path] = ()  # files with sentences of its own
+    victims: Sequence[Victim] = ()  # beside those that every store has
+    words: Mapping[str, Mapping[str, object]] = field(default_factory=dict)  # parameter type -> word -> meaning
+
+
+def store_of(system: Installation, noun: str) -> Store:
+    """The store that a sentence calls "database" or "cache"."""
+    return system.database if noun == DATABASE else system.cache

@@ -1,0 +1,3 @@
+namespace: registries
+kustomization: manifests
+wait_for: [StatefulSet/etcd]

@@ -1,0 +1,2 @@
+# The image is the etcd of the embedded cluster itself.
+[]

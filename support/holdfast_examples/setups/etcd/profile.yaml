@@ -1,0 +1,5 @@
+# Three members of etcd with its default times. The key `etcd` needs the package holdfast-etcd (support/plugins/etcd).
+promises: [database]
+cluster: {namespace: registries}
+etcd:
+  registry: {statefulset: etcd, replicas: 3, service: etcd}

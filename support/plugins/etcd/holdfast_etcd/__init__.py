@@ -1,0 +1,1 @@
+"""etcd as a store for holdfast, through its JSON gateway over plain HTTP."""

@@ -1,0 +1,66 @@
+"""The etcd writer. It runs in the observer's pod, so it imports only the standard library and the agent."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import json
+import socket
+from collections.abc import Mapping
+from typing import Any
+
+from holdfast.observer.agent.probes import LedgerProbe
+from holdfast.observer.agent.result import Result
+from holdfast.observer.agent.web import Reply, exchange
+
+_FIND_S, _PUT_S = 1.0, 2.0  # seconds to find the leader, and for it to confirm
+
+
+class EtcdProbe(LedgerProbe):
+    """Puts one key through the member that calls itself the leader; asked anew for each attempt."""
+
+    def __init__(self, spec: Mapping[str, Any]) -> None:
+        super().__init__(spec, _FIND_S + _PUT_S)
+        self._host, self._port, self._prefix, self._lease = spec["host"], spec["port"], spec["prefix"], spec["lease"]
+
+    async def attempt(self, seq: int) -> Result:
+        """ok: confirmed. fail: nothing was sent. info: etcd may apply a request that it has not confirmed."""
+        try:
+            async with asyncio.timeout(_FIND_S):
+                leader, term = await self._leader()
+        except (OSError, LookupError) as error:  # TimeoutError is an OSError
+            return Result("fail", str(error) or "no member answers as the leader")
+        key, value = (
+            base64.b64encode(text.encode()).decode() for text in (f"{self._prefix}{seq}", str(self.note(seq)))
+        )
+        reply = await self._post(leader, "kv/put", {"key": key, "value": value, "lease": self._lease}, _PUT_S)
+        if reply.status != 200:
+            return Result("info" if reply.sent else "fail", reply.error or reply.body.decode(errors="replace"))
+        if int(reply.json()["header"]["raft_term"]) != term:  # it has passed the request on to a newer leader
+            return Result("ok")
+        return Result("ok", answered_by=leader, timeline=f"{term:08X}")
+
+    async def _leader(self) -> tuple[str, int]:
+        """Its address and term. All members are asked at once: a frozen one must not hold up the attempt."""
+        loop = asyncio.get_running_loop()
+        found = await loop.getaddrinfo(self._host, self._port, family=socket.AF_INET, type=socket.SOCK_STREAM)
+        asked = [asyncio.create_task(self._status(str(address[0]))) for *_, address in found]
+        try:
+            for answer in asyncio.as_completed(asked):
+                ip, status = await answer
+                if status and status.get("leader") == status["header"]["member_id"]:
+                    return ip, int(status["raftTerm"])
+        finally:
+            for task in asked:
+                task.cancel()
+        raise LookupError("no member is the leader")
+
+    async def _status(self, ip: str) -> tuple[str, Any]:
+        reply = await self._post(ip, "maintenance/status", {}, _FIND_S)
+        return ip, reply.json() if reply.status == 200 else None
+
+    async def _post(self, ip: str, path: str, body: object, within: float) -> Reply:
+        return await exchange(f"http://{ip}:{self._port}/v3/{path}", "POST", {}, json.dumps(body).encode(), within)
+
+
+PROBE = EtcdProbe

@@ -1,0 +1,166 @@
+"""An etcd cluster as its members tell of it."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+from pydantic import Field
+
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.faults.base import Fault
+from holdfast.observer.ledger import StoredRow, row_of_note
+from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.profiles.stores import StoreSection
+from holdfast.profiles.values import Name
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.access import Access, shut_out
+from holdfast.stores.store import Leadership, Store
+from holdfast.stores.switchover import Switchover
+
+_ASK_S = 3.0  # seconds; a healthy member answers in milliseconds
+_RATE = 20.0  # writes per second
+_LEASE_S = 3600  # the keys of a run that was killed expire by themselves
+_BEHIND = 1000  # Raft entries that a follower may lag while writes go on
+_PLAIN = "holdfast-etcd needs a client port with plain HTTP and without authentication."
+_REFUSALS = ("user name is empty", "permission denied", "HTTPS server")
+
+
+class EtcdSection(StoreSection):
+    """An etcd cluster."""
+
+    by_pod = True
+
+    port: int = Field(2379, ge=1, le=65535)
+    """the client port of every member"""
+    service: Name
+    """the headless Service, whose name resolves to every member"""
+    health: str = "/health"
+    """the page that a member answers with 200 when it serves"""
+
+    @property
+    def switchover(self) -> bool:
+        """Leadership can be transferred to any other member."""
+        return self.least > 1
+
+
+class Etcd(Store):
+    """The four methods that every store needs, then a switchover and its data folder."""
+
+    entry: EtcdSection
+
+    def __init__(self, system: Installation, name: str) -> None:
+        super().__init__(system, name)
+        self._access = Access(self, self.entry.port, "port", _PLAIN)
+
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """Every member names the same leader in the same term, and has applied nearly all that this one has."""
+        del deadline  # each question has a short time of its own
+        pods, told, silent = [pod for pod in self.pods() if not pod.leaving], {}, {}
+        for pod in pods:
+            try:
+                told[pod.name] = self._ask(pod, "maintenance/status")
+            except Silent as error:
+                silent[pod.name] = str(error)
+        self._access.judge(pods, silent)
+        names = {status["header"]["member_id"]: name for name, status in told.items()}
+        votes = {name: (names.get(one.get("leader"), "no member"), int(one["raftTerm"])) for name, one in told.items()}
+        seen = "; ".join(
+            [*(f"{name} follows {to} in term {term}" for name, (to, term) in votes.items()), *silent.values()]
+        )
+        leader = next((pod for pod in pods if votes.get(pod.name, ("",))[0] == pod.name), None)
+        if leader is None or len(set(votes.values())) > 1:
+            return Leadership(seen, [f"the members agree on no leader: {seen}"], len(pods) - 1, [])
+        applied = {name: int(status.get("raftAppliedIndex", 0)) for name, status in told.items()}
+        gaps = [
+            *silent.values(),
+            *(f"{name} is behind" for name in told if applied[leader.name] - applied[name] > _BEHIND),
+        ]
+        gaps += [f"{name} reports {error}" for name, status in told.items() for error in status.get("errors", [])]
+        gaps += [f"{len(pods)} members instead of {self.entry.least}"] if len(pods) < self.entry.least else []
+        return Leadership(seen, [], len(pods) - 1, gaps, leader, votes[leader.name][1])
+
+    def risks(self, deadline: Deadline) -> list[str]:
+        """A write is confirmed when most members have it on disk, unless fsync is off or that disk does not last."""
+        del deadline
+        off = [pod.name for pod in self.ready_pods() if self._flag(pod, "unsafe-no-fsync") not in (None, "false")]
+        return [*(f"{name} runs with --unsafe-no-fsync" for name in off), *self.not_persistent()]
+
+    def write(self) -> Traffic:
+        """Keys below a prefix of their own, all under one lease, so that revoking it removes them."""
+        ledger = new_ledger(self.system)
+        lease = self._ask(self.leading_pod(), "lease/grant", TTL=_LEASE_S)["ID"]
+        self.system.clean_up("remove the keys of the writers", lambda: self._revoke(lease))
+        host = f"{self.entry.service}.{self.system.namespace}"
+        settings = {"host": host, "port": self.entry.port, "prefix": _prefix(ledger), "lease": lease}
+        probe = StoreProbe(f"{__package__}.probe", DIRECT, _RATE, ledger, settings)
+        run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
+        return Traffic(run, ledger, DIRECT, who="programs", members=self)
+
+    def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
+        """A linearizable read: the member first catches up with the leader, then answers from its own data."""
+        prefix = _prefix(traffic.ledger)
+        found = self._ask(pod, "kv/range", key=_encoded(prefix), range_end=_encoded(f"{prefix}~")).get("kvs", [])
+        for key, value in ((_decoded(one["key"]), _decoded(one.get("value", ""))) for one in found):
+            yield row_of_note(traffic.ledger, DIRECT, int(key.removeprefix(prefix)), value)
+
+    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        """MoveLeader, as `etcdctl move-leader` sends it."""
+        target = next(pod for pod in self.followers() if pod.name == (candidate or pod.name))
+        member = self._ask(target, "maintenance/status")["header"]["member_id"]
+
+        def ask() -> None:
+            self._ask(leader, "maintenance/transfer-leadership", targetID=member)
+
+        return Switchover(self, leader, target, ask, awaited)
+
+    def data_folders(self, pod: Pod) -> list[str]:
+        """Its --data-dir."""
+        if not (folder := self._flag(pod, "data-dir")):
+            raise Unknown(f"{pod.name} has neither --data-dir nor ETCD_DATA_DIR in its container's spec")
+        return [folder]
+
+    def _revoke(self, lease: str) -> None:
+        self._ask(self.leading_pod(), "lease/revoke", ID=lease)
+
+    def _flag(self, pod: Pod, name: str) -> str | None:
+        """The value of a flag or of its variable; empty for a flag without one, None when it is not set."""
+        containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
+        own = next(one for one in containers if one["name"] == self.entry.container)
+        words = " ".join([*own.get("command", []), *own.get("args", [])]).split()
+        variables = {one["name"]: one.get("value") for one in own.get("env", [])}
+        return next(_values(words, f"--{name}"), variables.get(f"ETCD_{name.upper().replace('-', '_')}"))
+
+    def _ask(self, pod: Pod, path: str, **body: object) -> Any:
+        url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
+        came = self.system.observer.ask_http(url, method="POST", json=body, within=_ASK_S)
+        if any(words in came.text for words in _REFUSALS) and came.status != 200:
+            raise shut_out(self.name, f"{pod.name} answers {came.text.strip()}", _PLAIN)
+        if came.status != 200:
+            raise Silent(f"{pod.name} does not answer: {came.error or came.text.strip()}")
+        return came.json()
+
+
+class Silent(Unknown):
+    """A member gave no answer, or an error."""
+
+
+def _values(words: Sequence[str], flag: str) -> Iterator[str]:
+    for word, following in zip(words, [*words[1:], "-"], strict=False):
+        if word.partition("=")[0] == flag:
+            yield word.partition("=")[2] if "=" in word or following.startswith("-") else following
+
+
+def _prefix(ledger: str) -> str:
+    return f"/holdfast/{ledger}/"
+
+
+def _encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def _decoded(text: str) -> str:
+    return base64.b64decode(text).decode()
