@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import io
 import os
 import subprocess
+import tarfile
 import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -12,6 +14,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import examples_dir, shipped_dir
+from holdfast.runner.in_cluster import archives
 from support.tests.fakes.small_api import small_api
 from support.tests.installed import install
 
@@ -70,7 +73,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 def run(programs: Path, tmp_path: Path) -> Iterator[Command]:
     """Runs a command in `tmp_path`, or in `cwd` below it; the only cluster that it knows is a mock."""
 
-    def command(line: str, cwd: str = "", **variables: str) -> tuple[int, str]:
+    def command(line: str, cwd: str | Path = "", **variables: str) -> tuple[int, str]:
         program, *words = line.split()
         done = subprocess.run(
             [programs / program, *words], cwd=tmp_path / cwd, env=known | variables, capture_output=True, text=True
@@ -176,6 +179,20 @@ def test_the_teams_features_alone_decide_a_run(run: Command, team: Path) -> None
 def test_results_that_cannot_be_saved_refuse_the_run(run: Command, team: Path) -> None:
     code, text = run("holdfast test", HOLDFAST_RUN_DIR="holdfast.yaml/below")  # root may write any folder
     assert (code, "Results cannot be written" in text) == (ExitCode.USAGE, True), text
+
+
+@pytest.mark.parametrize("of_team", [True, False])
+def test_what_is_sent_to_a_pod_runs_there(
+    run: Command, team: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch, of_team: bool
+) -> None:
+    pod = tmp_path_factory.mktemp("pod")
+    (team / "secret.txt").touch()
+    monkeypatch.chdir(team if of_team else shipped_dir())
+    with tarfile.open(fileobj=io.BytesIO(archives.packed(archives.suite("project", [])))) as archive:
+        archive.extractall(pod)
+    code, text = run("behave --dry-run --tags @smoke", cwd=pod / "project", PYTHONPATH=str(pod / archives.PACKAGES))
+    assert (code, "A website under" in text, "Our own promises" in text) == (ExitCode.OK, True, of_team), text
+    assert not list(pod.rglob("secret.txt"))
 
 
 def test_init_keeps_a_behave_project_as_it_is(run: Command, tmp_path: Path) -> None:
