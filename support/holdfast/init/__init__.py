@@ -35,6 +35,8 @@ def init(discovered: Callable[[], str] | None) -> Iterator[str]:
             "" if ours else f"; `holdfast test` works as it is, plain `behave` needs these settings there:\n{wanted}"
         )
         yield f"kept    {', '.join(settings)}{advice}"
+    if Path("reports/results").exists():
+        yield "warning: plain `behave` empties reports/results on every run. Move away what you keep there."
     for name, text in files.items():
         Path(name).parent.mkdir(exist_ok=True)
         try:
