@@ -59,7 +59,7 @@ class AutoscalerView:
 
 
 @dataclass(frozen=True, slots=True)
-class GrowthRules(Agreement):
+class HpaRules(Agreement):
     """The HPA's spec, compared with the profile."""
 
     broken: ClassVar[str] = "The application does not grow by the agreed rules"
@@ -72,7 +72,7 @@ class GrowthRules(Agreement):
 
     def differences(self) -> Sequence[str]:
         part = self.profile.entry(growing(self.profile))
-        return holds_what_was_agreed(self.profile.autoscaler, f"{part.kind} {part.name}").complaints(self.view)
+        return matches_profile(self.profile.autoscaler, f"{part.kind} {part.name}").complaints(self.view)
 
 
 def growing(profile: Profile) -> str:
@@ -81,7 +81,7 @@ def growing(profile: Profile) -> str:
     return next(name for name, entry in profile.entries.items() if entry.autoscaler is agreed)
 
 
-def read_figures(system: Installation) -> PodMetrics:
+def read_pod_metrics(system: Installation) -> PodMetrics:
     """Usage of the application's pods, with the age of each sample."""
     selector = system.profile.entry(growing(system.profile)).selector
     try:
@@ -89,7 +89,7 @@ def read_figures(system: Installation) -> PodMetrics:
     except ApiError as error:
         return PodMetrics(error=str(error))
     now = system.cluster.now()
-    pods = [usage.figure_of(body, now) for body in found]
+    pods = [usage.pod_usage_of(body, now) for body in found]
     used = [pair for one in pods for pair in one.containers.values()]
     use = {CPU: float(sum(cores for cores, _ in used)), MEMORY: float(sum(memory for _, memory in used))}
     return PodMetrics(use if found else {}, {one.pod: one.age for one in pods})
@@ -102,12 +102,12 @@ def read_autoscaler(system: Installation) -> AutoscalerView:
     except NotFound:
         return AutoscalerView(exists=False)
     names = [pod.name for pod in system.parts.ready_pods(growing(system.profile))]
-    return view_of(body, read_figures(system), names)
+    return view_of(body, read_pod_metrics(system), names)
 
 
-def read_rules(system: Installation) -> GrowthRules:
+def read_rules(system: Installation) -> HpaRules:
     """The HPA's current targets and replica bounds."""
-    return GrowthRules(read_autoscaler(system), system.profile)
+    return HpaRules(read_autoscaler(system), system.profile)
 
 
 def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> AutoscalerView:
@@ -154,7 +154,7 @@ def _why(condition: Json) -> str:
     return f"{condition.get('reason', 'not told')}: {condition.get('message', '')}"
 
 
-def sees_fresh_figures(limit: float) -> ComplaintMatcher[AutoscalerView]:
+def sees_fresh_metrics(limit: float) -> ComplaintMatcher[AutoscalerView]:
     """Matches when the HPA is active, sees CPU and memory, and no sample is older than `limit` seconds."""
 
     def complaints(view: AutoscalerView) -> list[str]:
@@ -180,15 +180,15 @@ def demand_known_use(world: World, limit: float) -> None:
     If the scenario has read the HPA's rules, the HPA must see the metrics, too.
     """
     system = world.installation
-    if world.things.find(GrowthRules):
+    if world.things.find(HpaRules):
         reason = "The automatic scaling does not know how busy the application is"
-        world.eventually(lambda _: read_autoscaler(system), sees_fresh_figures(limit), limit, reason)
+        world.eventually(lambda _: read_autoscaler(system), sees_fresh_metrics(limit), limit, reason)
     else:
         reason = "Nobody knows how busy the system is"
         world.eventually(lambda _: usage.read(system), usage.is_known(limit), limit, reason)
 
 
-def holds_what_was_agreed(agreed: Autoscaler, part: str) -> ComplaintMatcher[AutoscalerView]:
+def matches_profile(agreed: Autoscaler, part: str) -> ComplaintMatcher[AutoscalerView]:
     """Matches when the HPA targets `part` and has exactly the profile's targets and replica bounds."""
     wanted = {CPU: f"{agreed.cpu_percent} %", MEMORY: agreed.memory_average}
 

@@ -11,17 +11,17 @@ from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
 from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
 
 if TYPE_CHECKING:
-    from holdfast.autoscaler.load_peak import LoadPeakStory
+    from holdfast.autoscaler.load_peak import LoadPeak
 
 _LIMIT_S = 2.0  # latency limit that the chart draws
 
 
-def attach(story: LoadPeakStory) -> None:
+def attach(story: LoadPeak) -> None:
     """Attaches a chart of load, replicas and latency over time."""
     attach_svg("Load, replicas and latency", growth_chart(chart_of(story)))
 
 
-def chart_of(story: LoadPeakStory) -> GrowthChart:
+def chart_of(story: LoadPeak) -> GrowthChart:
     run, zero = story.traffic.run, story.began
     customers = [_point(one, run.to_suite_time(0.0) - zero) for one in story.traffic.attempts(story.traffic.leading)]
     # The load generator reports the cluster's wall-clock time; the clocks differ only by an offset.

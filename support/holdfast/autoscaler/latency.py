@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from holdfast.autoscaler.load_peak import LoadPeakStory
+from holdfast.autoscaler.load_peak import LoadPeak
 from holdfast.autoscaler.samples import Sample, troubles
 from holdfast.base.waiting import Unknown
 from holdfast.observer.attempts import Attempt, unwatched
@@ -46,7 +46,7 @@ def read_latency(world: World) -> Latency:
 
     Raises Unknown when there were too few or the observer did not keep its own pace.
     """
-    story = world.things.get(LoadPeakStory)
+    story = world.things.get(LoadPeak)
     if story.injection is None:
         raise Unknown("there was no load peak")
     journal = story.traffic.stop()

@@ -36,7 +36,7 @@ _LAG_MARGIN_S = 6.0  # beyond the metrics lag, after which every sample in use r
 
 
 @dataclass(slots=True)
-class LoadPeakStory:
+class LoadPeak:
     """What is known of one load peak. Times are seconds on the suite's clock."""
 
     system: Installation
@@ -102,13 +102,13 @@ def is_of_size(size: int) -> ComplaintMatcher[Sample]:
     return without_complaints(f"{size} replicas, all ready", complaints)
 
 
-def begin_peak(world: World, seconds: float) -> LoadPeakStory:
+def begin_peak(world: World, seconds: float) -> LoadPeak:
     """Applies load for `seconds` while sampling the replicas; returns when the load has ended."""
     system, traffic = world.installation, world.traffic
     traffic.warm_up(world.suite.limits.warm_up)
     request = requested_cores(system)
     sampler = Sampler(system, request)
-    story = LoadPeakStory(system, traffic, read_settings(system), request, sampler, frozenset(sampler.look().living))
+    story = LoadPeak(system, traffic, read_settings(system), request, sampler, frozenset(sampler.look().living))
     world.clean_ups.add("draw the load peak", lambda: growth_picture.attach(story))
     ready = injector(world)  # before the clock starts: it waits for a steady state
     story.began = SYSTEM_CLOCK.now()
@@ -123,7 +123,7 @@ def begin_peak(world: World, seconds: float) -> LoadPeakStory:
     return story
 
 
-def _rise(world: World, story: LoadPeakStory, seconds: float) -> None:
+def _rise(world: World, story: LoadPeak, seconds: float) -> None:
     """Raises the load step by step, waiting for each step's metrics, until one more replica is due."""
     latest = story.began + seconds - _PLATEAU_S - _SCALE_UP_S
     wait = _LAG_MARGIN_S + story.settings.metrics_lag
@@ -135,12 +135,12 @@ def _rise(world: World, story: LoadPeakStory, seconds: float) -> None:
             _add_load(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())
 
 
-def _is_told(story: LoadPeakStory, since: float, last: Sample) -> bool:
+def _is_told(story: LoadPeak, since: float, last: Sample) -> bool:
     """Whether metrics of the present rate are there, or no longer needed."""
     return last.at >= since or last.desired > story.system.profile.autoscaler.min
 
 
-def _add_load(world: World, story: LoadPeakStory, rate: int, seconds: float) -> None:
+def _add_load(world: World, story: LoadPeak, rate: int, seconds: float) -> None:
     """Starts another load generator that ends together with the earlier ones."""
     url, headers = story.traffic.request()
     plan = LoadPlan(url, rate, round(seconds), headers)
@@ -165,7 +165,7 @@ def _sample(world: World, sampler: Sampler, enough: Callable[[Sample], bool], wi
 class Growth:
     """How the application scaled up under the load peak."""
 
-    story: LoadPeakStory
+    story: LoadPeak
     due: int  # replicas that usage and target required at the end of the peak; 0 without metrics
     grown_after: float | None  # seconds from the demand for them until so many were ready; None when they never were
     idle: list[str]  # new pods that were ready and served no request
@@ -178,7 +178,7 @@ class Growth:
 
 def growth(world: World) -> Growth:
     """Evaluates the load peak and attaches its measurements."""
-    story = world.things.get(LoadPeakStory)
+    story = world.things.get(LoadPeak)
     due = _due(story)
     size = max(due, story.peak)
     full = next((one for one in story.during if due and len(one.ready) >= size), None)
@@ -189,7 +189,7 @@ def growth(world: World) -> Growth:
     return seen
 
 
-def _waited(story: LoadPeakStory, size: int, until: float) -> float:
+def _waited(story: LoadPeak, size: int, until: float) -> float:
     """The longest unbroken time for which `size` replicas were required before they were ready.
 
     The metrics lag is added. A single high sample, such as that of a starting pod, may pass before the HPA sees it,
@@ -203,7 +203,7 @@ def _waited(story: LoadPeakStory, size: int, until: float) -> float:
     return min(until - story.began, longest + story.settings.metrics_lag)
 
 
-def _due(story: LoadPeakStory) -> int:
+def _due(story: LoadPeak) -> int:
     """Replicas that usage and target require at the end of the peak, or required earlier if the HPA scaled up."""
     plateau = [one.use for one in story.during if one.use and one.at > story.ended - _PLATEAU_S]
     if not plateau:
@@ -216,7 +216,7 @@ def _due(story: LoadPeakStory) -> int:
     return max(least, min(asked, story.peak))
 
 
-def _idle(story: LoadPeakStory) -> list[str]:
+def _idle(story: LoadPeak) -> list[str]:
     ready = {name for one in story.during for name in one.ready} - story.before
     if not story.system.names_instances:
         return sorted(ready - story.sampler.answered)
@@ -257,7 +257,7 @@ def has_grown_within(limit: float) -> ComplaintMatcher[Growth]:
     return without_complaints(f"as many replicas as the load requires, serving within {limit:g} s", complaints)
 
 
-def _demand_evidence(story: LoadPeakStory) -> str:
+def _demand_evidence(story: LoadPeak) -> str:
     """What is wrong with the answers to the load. Raises Unknown when load or samples say nothing."""
     demand_samples(story)
     if story.result is None:
@@ -269,13 +269,13 @@ def _demand_evidence(story: LoadPeakStory) -> str:
     return "" if verdict.kept else f"{verdict.reason}: {'; '.join(errors[:3])}"  # three show the pattern
 
 
-def demand_samples(story: LoadPeakStory) -> None:
+def demand_samples(story: LoadPeak) -> None:
     """Raises Unknown when a gap between samples could hide a change of replicas."""
     if story.pause > _LONGEST_PAUSE_S:
         raise Unknown(f"the replicas could not be sampled for {story.pause:.0f} s")
 
 
-def _use(story: LoadPeakStory) -> str:
+def _use(story: LoadPeak) -> str:
     most = max((one.use.get("cpu", 0.0) for one in story.during), default=0.0)
     return f"{most * 1000:.0f}m CPU used at most"  # millicores
 
@@ -302,7 +302,7 @@ def _attach_growth(seen: Growth) -> None:
 class Shrinking:
     """How the application scaled back down to minReplicas."""
 
-    story: LoadPeakStory
+    story: LoadPeak
 
     def __str__(self) -> str:
         return " ".join(str(one.desired) for one in self.story.samples if one.at >= self.story.ended)
@@ -310,7 +310,7 @@ class Shrinking:
 
 def demand_shrinking(world: World, limit: float) -> None:
     """Raises Broken unless minReplicas is reached in time after the load peak; attaches the measurements."""
-    story, smallest = world.things.get(LoadPeakStory), world.installation.profile.autoscaler.min
+    story, smallest = world.things.get(LoadPeak), world.installation.profile.autoscaler.min
     if story.peak <= smallest:
         raise Broken("The size has not changed: nothing was given back, because the application had not grown")
     at_rest = is_of_size(smallest)
@@ -328,13 +328,13 @@ def demand_shrinking(world: World, limit: float) -> None:
     attach_figures(rows)
 
 
-def _blame(story: LoadPeakStory, seen: Sample, smallest: int) -> list[str]:
+def _blame(story: LoadPeak, seen: Sample, smallest: int) -> list[str]:
     return story.settings.blame() if seen.desired > smallest else []
 
 
 def hold(world: World) -> Shrinking:
     """Keeps sampling for a while, to catch an HPA that flaps."""
-    story = world.things.get(LoadPeakStory)
+    story = world.things.get(LoadPeak)
     until = SYSTEM_CLOCK.now() + _HOLDS_S
     _sample(world, story.sampler, lambda one: one.at >= until, _HOLDS_S + _LONGEST_PAUSE_S, "The time does not pass")
     return Shrinking(story)

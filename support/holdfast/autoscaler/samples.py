@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from holdfast.autoscaler.autoscaler import NO_METRICS, growing, needed, read_figures
+from holdfast.autoscaler.autoscaler import NO_METRICS, growing, needed, read_pod_metrics
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import Json
 from holdfast.scenario.installation import Installation
@@ -50,7 +50,7 @@ class Sampler:
         part = system.profile.entry(name)
         workload = system.cluster.get("deployments", part.name, system.namespace)
         pods = [pod for pod in system.parts.pods(name) if not pod.leaving]
-        figures = read_figures(system)
+        figures = read_pod_metrics(system)
         silent = {pod.name: trouble for pod in pods if pod.ready and (trouble := self._trouble(pod.name, pod.ip))}
         sample = Sample(
             at=SYSTEM_CLOCK.now(),

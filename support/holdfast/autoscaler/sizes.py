@@ -8,7 +8,7 @@ from holdfast.autoscaler.autoscaler import growing, requested_cores
 from holdfast.autoscaler.samples import Sample, Sampler
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.faults.sizes import SizeSet
+from holdfast.faults.sizes import ReplicasSet
 from holdfast.profiles.model import Autoscaler
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import injector
@@ -18,7 +18,7 @@ SIDES = ("few", "many")
 
 
 @dataclass(frozen=True, slots=True)
-class SizeByHand:
+class ManualScale:
     """A replica count that was set by hand."""
 
     size: int
@@ -26,21 +26,24 @@ class SizeByHand:
     sampler: Sampler
 
 
-def set_by_hand(world: World, side: str) -> SizeByHand:
+def set_by_hand(world: World, side: str) -> ManualScale:
     """Scales the application to one replica too "few" or too "many" for the profile's bounds."""
     system, agreed = world.installation, world.installation.profile.autoscaler
     size = agreed.min - 1 if side == "few" else agreed.max + 1
     if size < 1:
         raise Unknown("minReplicas is 1, and scaling to 0 replicas switches the HPA off")
     sampler, ready = Sampler(system, requested_cores(system)), injector(world)
-    fault, at = SizeSet(system.namespace, system.profile.entry(growing(system.profile)).name, size), SYSTEM_CLOCK.now()
+    fault, at = (
+        ReplicasSet(system.namespace, system.profile.entry(growing(system.profile)).name, size),
+        SYSTEM_CLOCK.now(),
+    )
     ready.inject(fault, [], [])
-    return SizeByHand(size, at, sampler)
+    return ManualScale(size, at, sampler)
 
 
 def demand_correction(world: World, limit: float) -> None:
     """Raises Broken unless the ready replicas are within the bounds again in time."""
-    by_hand = world.things.get(SizeByHand)
+    by_hand = world.things.get(ManualScale)
     matcher = is_within(world.installation.profile.autoscaler)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - by_hand.at))
     reason = f"A size of {by_hand.size} set by hand was not corrected within {limit:g} s"

@@ -8,7 +8,7 @@ from itertools import pairwise
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.calls.proxy import proxy_of
-from holdfast.faults.calls import CallsDisturbed
+from holdfast.faults.calls import ProxyFault
 from holdfast.scenario.world import World
 
 _LATE_S = 2.0  # seconds by which the next try may come later than promised
@@ -32,7 +32,7 @@ class Tries:
 def look(world: World, service: str, pause: float) -> Tries:
     """Calls since the fault began. Only a gap over half of `pause` counts as one, since traffic is irregular."""
     calls, fault = proxy_of(world.installation).calls(service), world.incident.injection.fault
-    met = [call["start_ms"] for call in calls if isinstance(fault, CallsDisturbed) and call["fault"] == fault.id]
+    met = [call["start_ms"] for call in calls if isinstance(fault, ProxyFault) and call["fault"] == fault.id]
     starts = sorted(call["start_ms"] / 1000 for call in calls if met and call["start_ms"] >= min(met))
     gaps = [(later - earlier, later) for earlier, later in pairwise(starts) if later - earlier > pause / 2]
     return Tries([gap for gap, _ in gaps], sum(one >= gaps[-1][1] for one in starts) if gaps else len(starts))

@@ -8,7 +8,7 @@ from math import ceil
 
 from holdfast.base.expect import expect
 from holdfast.calls.proxy import CallProxy, proxy_of
-from holdfast.faults.calls import CallsDisturbed
+from holdfast.faults.calls import ProxyFault
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.inspection_results import Answers, come_within
 from holdfast.scenario.world import World
@@ -24,7 +24,7 @@ def demand_answers(world: World, limit: float) -> None:
         proxy, incident = proxy_of(world.installation), world.find_incident(Incident)
         trouble = [
             *(held_up(proxy, incident, limit) if incident else ()),
-            *called_in_turn(proxy, answers.ids),
+            *called_sequentially(proxy, answers.ids),
             *trouble,
         ]
     expect(trouble, come_within(limit), answers.unserved)
@@ -33,7 +33,7 @@ def demand_answers(world: World, limit: float) -> None:
 def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
     """Whether requests that never call the disturbed service also waited `limit` seconds for it."""
     fault, attempts = incident.injection.fault, incident.traffic.attempts(incident.traffic.leading)
-    if not isinstance(fault, CallsDisturbed) or not attempts:
+    if not isinstance(fault, ProxyFault) or not attempts:
         return []
     now = attempts[-1].start
     before = [one for one in attempts if one.end < incident.fault]
@@ -43,7 +43,7 @@ def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]
     return [f"{len(slow)} requests that do not need the {fault.service} waited for it"] if slow and not needed else []
 
 
-def called_in_turn(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
+def called_sequentially(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
     """GET calls to different services that ran sequentially, though they could have run in parallel."""
     found: dict[str, None] = {}  # a set that keeps its order
     calls = [(call, service) for service in proxy.routes for call in proxy.calls(service) if call["method"] == "GET"]

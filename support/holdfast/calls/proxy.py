@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from holdfast.base.waiting import Unknown
-from holdfast.faults.calls import CallsDisturbed
+from holdfast.faults.calls import ProxyFault
 from holdfast.faults.processes import Place
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
@@ -36,7 +36,7 @@ class CallProxy:
             raise Unknown(f"the proxy has no route to the {service}, only to the {' and the '.join(self.routes)}")
         return self.routes[service]
 
-    def disturbance(self, service: str, plan: str, seconds: float) -> CallsDisturbed:
+    def disturbance(self, service: str, plan: str, seconds: float) -> ProxyFault:
         """The fault that does with calls to a service what `plan` says, in the words of HTTP.
 
         Raises Unknown when callers over gRPC would see something else.
@@ -46,7 +46,7 @@ class CallProxy:
             if kind in _HTTP_ONLY:
                 raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
             plan = ",".join([kind, *(_CODES.get(one, one) for one in more)])
-        return CallsDisturbed(self.place, self.control, route, service, plan, seconds)
+        return ProxyFault(self.place, self.control, route, service, plan, seconds)
 
     def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
         """Its log lines of the calls to a service that have ended in the last seconds."""

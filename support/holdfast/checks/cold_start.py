@@ -97,22 +97,22 @@ def demand_whole(world: World, limit: float) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class StartedAgain:
+class RestartCounts:
     """How often each instance has restarted after it was first started again."""
 
     times: Mapping[str, int]
 
 
-def restarted(system: Installation, start: ColdStart) -> StartedAgain:
+def restarted(system: Installation, start: ColdStart) -> RestartCounts:
     """An instance that is still the same was started again once by the loss of power: that is no restart in vain."""
     stopped = {uid: count + 1 for uid, count in start.restarts.items()}
-    return StartedAgain({pod.name: max(0, pod.restarts - stopped.get(pod.uid, 0)) for pod in all_pods(system)})
+    return RestartCounts({pod.name: max(0, pod.restarts - stopped.get(pod.uid, 0)) for pod in all_pods(system)})
 
 
-def at_most_once() -> ComplaintMatcher[StartedAgain]:
+def at_most_once() -> ComplaintMatcher[RestartCounts]:
     """Matches when no instance has restarted more than once; no instance at all proves nothing."""
 
-    def complaints(seen: StartedAgain) -> list[str]:
+    def complaints(seen: RestartCounts) -> list[str]:
         if not seen.times:
             return ["there is no instance"]
         return [f"{name} has restarted {times} times" for name, times in seen.times.items() if times > 1]

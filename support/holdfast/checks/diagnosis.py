@@ -15,7 +15,7 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
 from holdfast.kube.selectors import selects
-from holdfast.kube.workloads import failed_checks
+from holdfast.kube.workloads import failed_probes
 from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
@@ -130,7 +130,7 @@ def _parts(system: Installation) -> Look:
 
 def _not_ready(system: Installation, pod: Pod) -> list[str]:
     """What the machine was told when it last asked an instance that runs whether it is ready."""
-    told = [str(one["message"]) for one in failed_checks(system.cluster, system.namespace, pod.uid, "readiness")]
+    told = [str(one["message"]) for one in failed_probes(system.cluster, system.namespace, pod.uid, "readiness")]
     return [f"{pod.name}: {text}" for text in told[-1:]]
 
 
@@ -215,7 +215,7 @@ def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
     return [line for seen, _ in reports for line in seen], [cause for _, causes in reports for cause in causes]
 
 
-def _fences(system: Installation) -> Look:
+def _network_policies(system: Installation) -> Look:
     """Whom network policies shut off, and whom they leave open where the profile says who may reach whom."""
     policies = system.cluster.list("networkpolicies", system.namespace)
     pods = all_pods(system)
@@ -226,7 +226,7 @@ def _fences(system: Installation) -> Look:
     ]
     names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
     agreed = any(entry.reaches is not None for entry in system.profile.entries.values())
-    causes = list(dict.fromkeys(_shut_off(system, policies)))
+    causes = list(dict.fromkeys(_isolated(system, policies)))
     causes += [f"no network policy selects {name}" for name in open_ones if policies and agreed]
     return [
         f"{len(policies)} network policies: {names or 'none'}",
@@ -234,7 +234,7 @@ def _fences(system: Installation) -> Look:
     ], causes
 
 
-def _shut_off(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
+def _isolated(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
     """Parts with an address that nobody may call, and programs that may call nobody."""
     for name, entry in system.profile.entries.items():
         ways = {"Ingress": f"nobody may reach the {name}"} if entry.services else {}
@@ -256,5 +256,5 @@ _LOOKS: Mapping[str, Callable[[Installation], Look]] = {
     "failover": _failover,
     # Slow settings explain nothing but a slow takeover, and that names them itself.
     "pause": lambda system: _failover(system, math.inf),
-    "fences": _fences,
+    "fences": _network_policies,
 }

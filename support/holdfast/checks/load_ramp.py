@@ -34,10 +34,10 @@ def come(world: World, number: int) -> Served:
     world.eventually(lambda _: load.over(), equal_to(True), within, "The crowd must go again", must_take_it=True)
     result = load.read()
     ready.end(rush)
-    return what_they_got(result, load.plan.seconds, load.plan.grows)
+    return served_under(result, load.plan.seconds, load.plan.grows)
 
 
-def what_they_got(result: LoadResult, seconds: float, grows: float = 0.0) -> Served:
+def served_under(result: LoadResult, seconds: float, grows: float = 0.0) -> Served:
     """Latency and errors, timed from each request's scheduled start; also attached to the step.
 
     The peak, from `grows` seconds on, is judged separately too, so that the quiet start cannot hide it.

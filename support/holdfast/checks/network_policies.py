@@ -10,7 +10,7 @@ from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_ways
+from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_targets
 from holdfast.kube import ApiError
 from holdfast.observer import install
 from holdfast.observer.probe_pods import ProbePod, ProbePods
@@ -98,10 +98,10 @@ def try_every_needed_way(system: Installation) -> ConnectionAttempts:
         for part in pods
         for caller in _callers(system, part, pods[part])
     ]
-    return _all(system, wanted, try_ways, _TRIED_S)
+    return _all(system, wanted, try_targets, _TRIED_S)
 
 
-def strangers_outside(system: Installation) -> Callers:
+def probe_pods_outside(system: Installation) -> Callers:
     """Four strangers: nobody's child, two in the colours of the shop, and one in the suite's own house."""
     strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     outside = strangers.namespace()
@@ -121,7 +121,7 @@ def strangers_outside(system: Installation) -> Callers:
     return Callers([_as_caller(one) for one in found])
 
 
-def stranger_inside(system: Installation) -> Callers:
+def probe_pod_inside(system: Installation) -> Callers:
     """One stranger in the shop's own space, free to call anybody: only the stores' own policies stand in the way."""
     strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     found = strangers.add_free("a stranger inside the shop", system.namespace, "inside")
@@ -333,8 +333,8 @@ def _opened(one: ConnectionAttempt) -> str:
 # Who tries to reach what, by the words of the features.
 _PARTS = "all parts"
 _STRANGERS: Mapping[str, Callable[[Installation], Callers]] = {
-    "unknown programs outside the system": strangers_outside,
-    "unknown programs inside the system": stranger_inside,
+    "unknown programs outside the system": probe_pods_outside,
+    "unknown programs inside the system": probe_pod_inside,
 }
 _PREY: Mapping[str, Callable[[Installation, Callers], ConnectionAttempts]] = {
     "the database and the cache": try_every_store,

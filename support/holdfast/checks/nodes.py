@@ -15,7 +15,7 @@ from holdfast.observer import recovery_budget
 from holdfast.observer.verdicts import Measurement, Verdict, measure
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
-from holdfast.scenario.fault_injection import injector, node_faults, shaken_by_loss_of, warm_up
+from holdfast.scenario.fault_injection import affected_by_loss_of, injector, node_faults, warm_up
 from holdfast.scenario.incident import Figure, Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import THROUGH
@@ -181,11 +181,11 @@ def cut_power(world: World) -> LostNode:
     )
     incident = LostNode(world, traffic, leader, node, entrances=list(left))
     fault = NodePowerOff(node_faults(world), node.name, _NODE_BACK_S)
-    return incident.strike(fault, bar, shaken_by_loss_of(system, node.name))
+    return incident.strike(fault, bar, affected_by_loss_of(system, node.name))
 
 
 @dataclass(frozen=True, slots=True)
-class Moved:
+class Rescheduling:
     """Where the parts are that are bound to no machine, and which parts wait for theirs."""
 
     states: Sequence[PartState]
@@ -214,7 +214,7 @@ def demand_moved(world: World) -> None:
     attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the machine", waiting, carried)])
 
 
-def _look(incident: LostNode) -> Moved:
+def _look(incident: LostNode) -> Rescheduling:
     system, name = incident.system, incident.node.name
     bodies = {word: system.parts.bodies(word) for word in system.profile.entries}
     bound = {word for word, found in bodies.items() if any(map(claims_of, found))}
@@ -222,7 +222,7 @@ def _look(incident: LostNode) -> Moved:
     here = {word: [one for one in found if one["spec"].get("nodeName") == name] for word, found in bodies.items()}
     waiting = [str(one["metadata"]["name"]) for word in bound for one in here[word]]
     staying = [_why_it_stays(one) for word in free for one in here[word] if "deletionTimestamp" not in one["metadata"]]
-    return Moved([system.parts.state(word) for word in free], name, staying, sorted(waiting))
+    return Rescheduling([system.parts.state(word) for word in free], name, staying, sorted(waiting))
 
 
 def _why_it_stays(body: Json) -> str:
@@ -234,10 +234,10 @@ def _why_it_stays(body: Json) -> str:
     return f"{name} tolerates the loss as the platform has it"
 
 
-def are_elsewhere() -> ComplaintMatcher[Moved]:
+def are_elsewhere() -> ComplaintMatcher[Rescheduling]:
     """Matches when every part that is bound to no machine has its full number on other machines."""
 
-    def complaints(seen: Moved) -> list[str]:
+    def complaints(seen: Rescheduling) -> list[str]:
         if not seen.states:
             return ["no part was found that could move"]
         counts = [(one, len(_elsewhere(one, seen.node))) for one in seen.states]

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from holdfast.autoscaler.latency import read_latency
-from holdfast.autoscaler.load_peak import LoadPeakStory
+from holdfast.autoscaler.load_peak import LoadPeak
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.observer.attempts import Attempt, Journal, unwatched
@@ -19,7 +19,7 @@ from holdfast.scenario.traffic import DENSE, INSTANCES, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover
-from holdfast.web.causes import why_turned_away
+from holdfast.web.causes import causes_of_errors
 from holdfast.workloads import fault_window, rollout
 from holdfast.workloads.replacement import Deletion, Taken, await_full_number
 
@@ -78,7 +78,7 @@ def served(world: World) -> Served:
 
 
 def _read(world: World) -> Served:
-    if world.things.find(LoadPeakStory):
+    if world.things.find(LoadPeak):
         return _during_growth(world)
     incident = world.find_incident(Incident)
     if incident and (world.things.find(Taken) is None or incident.traffic.journal):
@@ -118,7 +118,7 @@ def _since_taken(world: World, taken: Taken) -> Served:
     steady, dense = _of_groups(traffic, journal) or journal.attempts(), traffic.attempts(DENSE)
     attempts, pause = [*steady, *dense], _longest_pause(traffic)
     told = {f"status {one.status}: {one.error}" for one in attempts if one.start >= taken.since and not one.ok}
-    causes = [*why_turned_away(world, told), *fault_window.of_rollback(attempts, rollback)]
+    causes = [*causes_of_errors(world, told), *fault_window.of_rollback(attempts, rollback)]
     seen = _served(traffic, steady, taken.since, taken.needed, causes, pause)
     if not taken.by_fault:
         return seen
@@ -332,7 +332,7 @@ def _clear(attempt: Attempt) -> bool:
 
 
 @dataclass(frozen=True, slots=True)
-class TakenOut:
+class OutOfService:
     """Instances of the application that did not receive requests all the time."""
 
     names: Sequence[str]
@@ -347,37 +347,37 @@ class TakenOut:
         return [f"{len(self.names)} of {self.of} instances taken out of service while the cache was away"]
 
 
-def taken_out(incident: Incident) -> TakenOut:
+def taken_out(incident: Incident) -> OutOfService:
     """Instances that are gone, not ready, or ready since another moment than before the fault."""
     before, now = _before_and_now(incident, incident.system.application)
-    return TakenOut([pod.name for pod in before if _since(now, pod) != pod.ready_since], len(before))
+    return OutOfService([pod.name for pod in before if _since(now, pod) != pod.ready_since], len(before))
 
 
 def _since(now: dict[str, Pod], pod: Pod) -> str:
     return now[pod.uid].ready_since if pod.uid in now else "gone"
 
 
-def never_taken_out() -> ComplaintMatcher[TakenOut]:
+def never_taken_out() -> ComplaintMatcher[OutOfService]:
     """Matches when every instance was in service all the time; no instance at all proves nothing."""
 
-    def complaints(seen: TakenOut) -> list[str]:
+    def complaints(seen: OutOfService) -> list[str]:
         return seen.complaints() if seen.of else ["there was no instance in service before the fault"]
 
     return without_complaints("every instance in service all the time", complaints)
 
 
 @dataclass(frozen=True, slots=True)
-class Lives:
+class PodIdentities:
     """Instances of before: which of them are not the same any more."""
 
     number: int
     changed: Sequence[str]
 
 
-def lives(incident: Incident, part: str) -> Lives:
+def lives(incident: Incident, part: str) -> PodIdentities:
     """The instances of a part before the fault, and the ones of now."""
     before, now = _before_and_now(incident, part)
-    return Lives(
+    return PodIdentities(
         len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
     )
 
@@ -387,10 +387,10 @@ def _before_and_now(incident: Incident, part: str) -> tuple[Sequence[Pod], dict[
     return incident.instances.get(part, ()), now
 
 
-def are_the_same() -> ComplaintMatcher[Lives]:
+def are_the_same() -> ComplaintMatcher[PodIdentities]:
     """Matches when every instance of before is there in the same life."""
 
-    def complaints(seen: Lives) -> list[str]:
+    def complaints(seen: PodIdentities) -> list[str]:
         if not seen.number:
             raise Unknown("no instance was there before the fault")
         return [f"{name} was restarted or replaced" for name in seen.changed]

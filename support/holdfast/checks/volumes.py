@@ -10,7 +10,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.kube import Json
 from holdfast.kube.workloads import claims_of, is_finished
-from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.model import Volume, Workload
 from holdfast.profiles.stores import DATABASE, Server
@@ -29,7 +29,7 @@ class DataFolder:
 
 
 @dataclass(frozen=True, slots=True)
-class Used:
+class ClaimMount:
     """One instance of a store that mounts a claim."""
 
     pod: str
@@ -47,7 +47,7 @@ class Claim:
     size: str
     path: str
     body: Json | None
-    users: Sequence[Used]
+    users: Sequence[ClaimMount]
 
     def complaints(self) -> list[str]:
         """What is wrong; empty when a ready instance has its data on this claim."""
@@ -139,14 +139,14 @@ def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
     return found
 
 
-def _users(system: Installation, word: str, claim: str, running: Sequence[Json]) -> list[Used]:
+def _users(system: Installation, word: str, claim: str, running: Sequence[Json]) -> list[ClaimMount]:
     part, found = system.profile.entry(word), []
     for body in running:
         volumes = [volume for volume, name in claims_of(body).items() if name == claim]
         if volumes:
             pod = read_pod(body)
             folders = _folders(system, word, pod) if pod.ready else []
-            found.append(Used(pod.name, pod.ready and not pod.leaving, _mounts(body, part, volumes), folders))
+            found.append(ClaimMount(pod.name, pod.ready and not pod.leaving, _mounts(body, part, volumes), folders))
     return found
 
 
@@ -159,7 +159,7 @@ def _mounts(body: Json, part: Workload, volumes: Sequence[str]) -> list[str]:
 def _folders(system: Installation, word: str, pod: Pod) -> list[DataFolder]:
     try:
         folders = system.the(workloads.Workload, word).data_folders(pod)
-    except (QuestionFailed, ObserverError, RedisAnswerError) as error:
+    except (QuestionFailed, ObserverError, RespError) as error:
         raise Unknown(f"{pod.name} does not tell where it keeps its data: {error}") from error
     return [DataFolder(folder, _mount_under(system, system.profile.entry(word), pod, folder)) for folder in folders]
 

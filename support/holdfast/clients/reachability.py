@@ -94,7 +94,7 @@ class Tried:
         return f"{self.way.name}: {self.said} ({self.seconds:.1f} s)"
 
 
-def try_ways(
+def try_targets(
     cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[Way], within: float
 ) -> list[Tried]:
     """Connects to each target from one container, in the target's protocol, `within` seconds each.

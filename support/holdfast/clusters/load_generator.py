@@ -9,7 +9,7 @@ from pathlib import Path
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import Steps
 from holdfast.kube import Cluster
-from holdfast.kube.workloads import is_reserved, takes_pods
+from holdfast.kube.workloads import is_reserved, is_schedulable
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.load import Generator
 from holdfast.profiles.observer import Source
@@ -24,7 +24,9 @@ def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
     from holdfast.clusters.embedded.layout import Folders
 
     fit = (
-        one["metadata"].get("labels", {}) for one in cluster.list("nodes") if takes_pods(one) and not is_reserved(one)
+        one["metadata"].get("labels", {})
+        for one in cluster.list("nodes")
+        if is_schedulable(one) and not is_reserved(one)
     )
     architecture = next((str(labels[_ARCHITECTURE]) for labels in fit if _ARCHITECTURE in labels), "")
     if not architecture:

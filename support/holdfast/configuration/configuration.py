@@ -30,7 +30,7 @@ Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 
 
 @dataclass(frozen=True, slots=True)
-class KeptConfiguration(Agreement):
+class StoredConfiguration(Agreement):
     """The stored ConfigMaps and Secrets, compared with the profile. Never print it whole: it holds secrets."""
 
     broken: ClassVar[str] = "A setting or password that the system needs is missing or not real"
@@ -120,14 +120,14 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def read_configuration(system: Installation) -> KeptConfiguration:
+def read_configuration(system: Installation) -> StoredConfiguration:
     """All ConfigMaps of the namespace and the profile's Secrets. Raises Unknown when the profile names none."""
     agreed = system.profile.configuration
     if not agreed.settings or not agreed.secrets:
         raise Unknown("the profile names no settings and secrets that must be there (key `configuration`)")
     required = frozenset(_required(system))
     settings, secrets = read_settings(system), read_secrets(system)
-    return KeptConfiguration(system.profile, settings, secrets, required, system.effects, system.secret_lengths)
+    return StoredConfiguration(system.profile, settings, secrets, required, system.effects, system.secret_lengths)
 
 
 def read_settings(system: Installation) -> Kept:
@@ -172,10 +172,10 @@ def references(spec: Json) -> Mapping[str, Json]:
     }
 
 
-def keeps_secrets_apart() -> ComplaintMatcher[KeptConfiguration]:
+def keeps_secrets_apart() -> ComplaintMatcher[StoredConfiguration]:
     """Matches when no ConfigMap holds a secret. Raises Unknown when there is no secret to look for."""
 
-    def complaints(seen: KeptConfiguration) -> list[str]:
+    def complaints(seen: StoredConfiguration) -> list[str]:
         if not values(seen.secrets):
             raise Unknown("there is no secret that could be looked for")
         return seen.in_the_open()

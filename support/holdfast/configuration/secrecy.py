@@ -22,7 +22,7 @@ def _logs(world: World) -> None:
 
 
 def _settings(world: World) -> None:
-    seen = world.things.get(configuration.KeptConfiguration)
+    seen = world.things.get(configuration.StoredConfiguration)
     expect(seen, configuration.keeps_secrets_apart(), "A password can be read in a setting")
 
 

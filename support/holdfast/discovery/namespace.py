@@ -12,7 +12,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
 from holdfast.profiles.model import Web
 from holdfast.profiles.stores import KINDS
-from holdfast.scenario.installation import is_entrance
+from holdfast.scenario.installation import is_ingress_pod
 
 T = TypeVar("T")
 
@@ -59,7 +59,7 @@ def read(cluster: Cluster, name: str) -> Namespace:
         if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
         if kind not in custom or custom[kind] in labels
     ]
-    return Namespace(name, found, unread, any(map(is_entrance, controllers)), controllers, classes)
+    return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes)
 
 
 def at_once(questions: Mapping[str, Callable[[], T]], within: float = WITHIN_S) -> Mapping[str, T | ApiError]:

@@ -152,7 +152,7 @@ class Workload:
                 return dict(container)
         return None
 
-    def only_copies(self, container: Json) -> bool:
+    def is_replica_only(self, container: Json) -> bool:
         """Whether it is configured as a replica of another workload, as in some Helm charts."""
         modes = [value for name, value in self.settings(container).items() if name.endswith("REPLICATION_MODE")]
         return any(mode in COPYING for mode in modes)

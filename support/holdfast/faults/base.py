@@ -73,7 +73,7 @@ class Armed(Protocol):
         """`image` is the observer image. Raises Skipped if a permission is missing, else as `inject`."""
 
 
-class LeavesNothing:
+class NothingToRevert:
     """Mixin for faults with nothing to revert, such as a deleted pod that its controller replaces."""
 
     __slots__ = ()
@@ -124,11 +124,11 @@ class FaultRunner:
         cluster: Cluster,
         guards: Guards,
         run: str,
-        demand_life: Callable[[], None] = lambda: None,
+        check_lease: Callable[[], None] = lambda: None,
         image: str = OWN_IMAGE,
     ) -> None:
         self._cluster, self._guards, self._run, self._image = cluster, guards, run, image
-        self._demand_life = demand_life
+        self._demand_life = check_lease
         self._numbers = itertools.count(1)
         self.open: list[Injection] = []
 

@@ -33,7 +33,7 @@ done
 
 
 @dataclass(slots=True)
-class CallsDisturbed:
+class ProxyFault:
     """Sets a fault `plan` for one route of the proxy, such as "kind=status,arg=503"."""
 
     proxy: Place  # is not hit itself: the calls are

@@ -12,7 +12,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission, lacking
-from holdfast.kube.workloads import Workload, claims_of, instances, is_finished, is_ready, restarted_again, takes_pods
+from holdfast.kube.workloads import Workload, claims_of, crash_looping, instances, is_finished, is_ready, is_schedulable
 from holdfast.observer.install import NAMESPACE
 
 _LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
@@ -280,7 +280,7 @@ class Guards:
 
     def _is_stable(self, pod: Json) -> bool:
         """A crash-looping pod is Ready for moments only, and does not count."""
-        return is_ready(pod) and all(one.until <= self.cluster.now() for one in restarted_again(pod["status"]))
+        return is_ready(pod) and all(one.until <= self.cluster.now() for one in crash_looping(pod["status"]))
 
     def _refuse_foreign_pod(self, namespace: str, name: str) -> None:
         try:
@@ -321,7 +321,7 @@ def refuse_control_plane(cluster: Cluster, machine: str) -> None:
             f"The node {machine} carries the control plane: with it gone, nothing could be observed or reverted.",
             "Move what is to be hit to another node first.",
         )
-    away = [name for name, node in nodes.items() if not takes_pods(node)]
+    away = [name for name, node in nodes.items() if not is_schedulable(node)]
     if away:
         raise unsafe_target(
             f"The node {away[0]} is not ready already, or cordoned.",

@@ -11,14 +11,14 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to, greater_than
 
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.processes import InOneContainer, Place, container_state, output_of
+from holdfast.faults.processes import ExecFault, Place, container_state, output_of
 from holdfast.faults.proof import seen
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 
 
 @dataclass(slots=True)
-class PacketsDropped(InOneContainer):
+class PacketsDropped(ExecFault):
     """Drops packets for `seconds`, with a timer set inside the pod first. The kubelet's probes still arrive."""
 
     place: Place

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import demand_ready
 from holdfast.faults.proof import seen
 from holdfast.kube.client import Cluster
@@ -21,7 +21,7 @@ BY_FORCE = 1
 
 
 @dataclass(slots=True)
-class PodDeleted(LeavesNothing):
+class PodDeleted(NothingToRevert):
     """Deletes a pod, with its own grace period or by force."""
 
     namespace: str
@@ -64,7 +64,7 @@ _THROTTLED_S = 15.0  # seconds for which an eviction is repeated; the API server
 
 
 @dataclass(slots=True)
-class PodsEvicted(LeavesNothing):
+class PodsEvicted(NothingToRevert):
     """Evicts several pods back to back, before any can be replaced.
 
     A PodDisruptionBudget's refusal is no failure: `refused` records it, by pod. Any other 429 is repeated, and

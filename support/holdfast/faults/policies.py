@@ -9,7 +9,7 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
-from holdfast.clients.reachability import Outcome, Way, knock, try_ways
+from holdfast.clients.reachability import Outcome, Way, knock, try_targets
 from holdfast.faults.intents import ByPatch, Remedy
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed, seen
@@ -42,7 +42,7 @@ class _Policy:
 
 
 @dataclass(slots=True)
-class PartsCutOff:
+class PolicyPartition:
     """For `seconds`, no NetworkPolicy of the pods labelled `to_whom` admits the pods labelled `who`.
 
     A policy affects only new connections; `severing` kills the established ones once it is enforced.
@@ -124,7 +124,7 @@ class PartsCutOff:
 
     def _closed(self, cluster: Cluster, *, try_all: bool = False) -> list[str]:
         """The blocked targets; with `try_all`, a target is open only if it answers in its own protocol."""
-        trying, found = try_ways if try_all else knock, []
+        trying, found = try_targets if try_all else knock, []
         for place in self.places:
             tried = trying(cluster, place.namespace, place.pod, place.container, self.ways, _CONNECT_S)
             invalid = [one for one in tried if one.outcome is Outcome.INVALID]

@@ -41,7 +41,7 @@ class Place:
         return f"{self.namespace}/{self.pod}"
 
 
-class InOneContainer:
+class ExecFault:
     """Mixin for faults that exec into one container."""
 
     __slots__ = ()

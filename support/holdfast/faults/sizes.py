@@ -16,7 +16,7 @@ from holdfast.kube.rbac import Permission
 
 
 @dataclass(slots=True)
-class SizeSet:
+class ReplicasSet:
     """Scales a Deployment that an HPA controls."""
 
     namespace: str
@@ -76,7 +76,7 @@ class SizeSet:
 
 
 @dataclass(slots=True)
-class InstancesStopped:
+class ScaledDown:
     """Scales a Deployment or StatefulSet down to `left` replicas until reverted."""
 
     namespace: str
@@ -147,7 +147,7 @@ class InstancesStopped:
 
 
 @dataclass(slots=True)
-class InstanceAdded:
+class ScaledUp:
     """Scales a StatefulSet up by one replica until reverted."""
 
     namespace: str

@@ -11,7 +11,7 @@ from kubernetes.utils.quantity import parse_quantity
 from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.processes import InOneContainer, Place, container_state
+from holdfast.faults.processes import ExecFault, Place, container_state
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
@@ -53,7 +53,7 @@ class _Space:
 
 
 @dataclass(slots=True)
-class VolumeFull(InOneContainer):
+class VolumeFull(ExecFault):
     """Fills the PVC that a container mounts at `folder`, for `seconds`.
 
     Refused if the volume has no size limit of its own: that would fill the node's disk.

@@ -8,14 +8,14 @@ from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
-from holdfast.faults.base import LeavesNothing
-from holdfast.faults.processes import ContainerState, InOneContainer, Place, container_state, output_of
+from holdfast.faults.base import NothingToRevert
+from holdfast.faults.processes import ContainerState, ExecFault, Place, container_state, output_of
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 
 
 @dataclass(slots=True)
-class ChildKilled(InOneContainer, LeavesNothing):
+class ChildKilled(ExecFault, NothingToRevert):
     """Sends SIGKILL to one child of the main process; the main process and the container keep running."""
 
     place: Place

@@ -69,7 +69,7 @@ def is_ready(body: Json) -> bool:
     return ready and not is_finished(body) and "deletionTimestamp" not in body["metadata"]
 
 
-def takes_pods(machine: Json) -> bool:
+def is_schedulable(machine: Json) -> bool:
     """Whether a node is Ready and not cordoned."""
     return is_ready(machine) and not machine.get("spec", {}).get("unschedulable")
 
@@ -85,7 +85,7 @@ def claims_of(pod: Json) -> dict[str, str]:
     return {one["name"]: one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one}
 
 
-def mounts_nothing_lasting(pod: Json, container: str) -> bool:
+def mounts_only_ephemeral(pod: Json, container: str) -> bool:
     """Whether a container mounts only ephemeral volumes."""
     fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
     lasting = {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
@@ -115,7 +115,7 @@ class Restarted:
     until: datetime  # by then it has run twice as long as last time, and is no longer crash-looping
 
 
-def restarted_again(status: Json) -> Iterator[Restarted]:
+def crash_looping(status: Json) -> Iterator[Restarted]:
     """The running containers in a pod status that may be crash-looping."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
         last, now = entry.get("lastState", {}).get("terminated") or {}, entry.get("state", {}).get("running") or {}
@@ -128,14 +128,14 @@ def restarted_again(status: Json) -> Iterator[Restarted]:
             yield Restarted(entry["name"], why, ended, since + 2 * (ended - before))
 
 
-def failed_checks(cluster: Cluster, namespace: str, uid: str, probe: str) -> list[Json]:
+def failed_probes(cluster: Cluster, namespace: str, uid: str, probe: str) -> list[Json]:
     """Events about a pod's failed "liveness" or "readiness" probe, oldest first."""
     found = cluster.list("events", namespace, fields=f"involvedObject.uid={uid}")
     told = [one for one in found if probe in str(one.get("message", "")).lower()]
-    return sorted(told, key=last_told)
+    return sorted(told, key=last_timestamp)
 
 
-def last_told(event: Json) -> str:
+def last_timestamp(event: Json) -> str:
     """An event's last timestamp, as sortable UTC text; empty if it has none."""
     return str(event.get("lastTimestamp") or event.get("eventTime") or "")
 

@@ -23,7 +23,7 @@ from holdfast.observer.plan import ProbePlan
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles.observer import Source
 
-__all__ = ["HttpAnswer", "Observer", "ObserverError", "RedisAnswerError", "SqlAnswer"]
+__all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "SqlAnswer"]
 
 _PORT = 8088
 _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
@@ -44,7 +44,7 @@ WORKLOAD = Workload(
 )
 
 
-class RedisAnswerError(Exception):
+class RespError(Exception):
     """A Redis error reply; `code` is its first word."""
 
     @property
@@ -165,15 +165,15 @@ class Observer:
     ) -> list[Any]:
         """The answers to commands on one new connection, in order.
 
-        Raises RedisAnswerError for a refusal, ObserverError when the server cannot be reached or does not answer.
+        Raises RespError for a refusal, ObserverError when the server cannot be reached or does not answer.
         """
         question = {"kind": "redis", "host": host, "port": port, "password": password}
         told = self._ask({**question, "commands": [list(words) for words in commands]}, within, node)
         if told["error"]:
-            raise RedisAnswerError(told["error"]) if told.get("refused") else ObserverError(f"{host}: {told['error']}")
+            raise RespError(told["error"]) if told.get("refused") else ObserverError(f"{host}: {told['error']}")
         for answer in told["answers"]:
             if isinstance(answer, dict):
-                raise RedisAnswerError(answer["refused"])
+                raise RespError(answer["refused"])
         return list(told["answers"])
 
     def refusing(self, places: Collection[tuple[str, int]], within: float = 3.0) -> set[tuple[str, int]]:

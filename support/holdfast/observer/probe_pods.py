@@ -75,7 +75,7 @@ class ProbePods:
         """As `add`, with a NetworkPolicy that allows all egress; its only label is the one that policy selects."""
         return self._add_with_policy(title, namespace, word, {"policyTypes": ["Egress"], "egress": [{}]})
 
-    def add_fenced(self, title: str, namespace: str, word: str) -> ProbePod:
+    def add_isolated(self, title: str, namespace: str, word: str) -> ProbePod:
         """As `add`, with a NetworkPolicy that denies all ingress."""
         return self._add_with_policy(title, namespace, word, {"policyTypes": ["Ingress"]})
 

@@ -12,7 +12,7 @@ from statistics import fmean
 from holdfast.base.errors import Refusal
 from holdfast.kube import ApiError, Cluster
 from holdfast.profiles import Profile
-from holdfast.quota.usage import figure_of
+from holdfast.quota.usage import pod_usage_of
 from holdfast.report.metrics import Use, Used
 
 _EVERY_S = 15.0  # the usual metrics resolution: faster polling repeats samples
@@ -57,7 +57,7 @@ def _sample(cluster: Cluster, profiles: Mapping[str, Profile]) -> Look:
     found: dict[str, list[tuple[Decimal, Decimal]]] = {}
     for profile in profiles.values():
         for body in cluster.list("podmetrics", profile.cluster.namespace):
-            figure = figure_of(body, cluster.now())
+            figure = pod_usage_of(body, cluster.now())
             part = _workload_of(figure.pod, profile)
             for name in (f"{profile.title}: {part}" if len(profiles) > 1 else part, _WHOLE):
                 found.setdefault(name, []).extend(figure.containers.values())

@@ -45,7 +45,7 @@ def read(system: Installation) -> Usage:
     announced, figures, error = _api_service_error(system), [], ""
     try:
         now = system.cluster.now()
-        figures = [figure_of(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
+        figures = [pod_usage_of(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
     except ApiError as failed:
         error = f"{failed}"
     pods = system.cluster.list("pods", system.namespace)
@@ -77,7 +77,7 @@ def _containers(pod: Json) -> frozenset[str]:
     return frozenset(one["name"] for one in pod["spec"]["containers"])
 
 
-def figure_of(body: Json, now: datetime) -> PodUsage:
+def pod_usage_of(body: Json, now: datetime) -> PodUsage:
     """Parses one PodMetrics object."""
     age = (now - datetime.fromisoformat(body["timestamp"])).total_seconds()
     containers = {

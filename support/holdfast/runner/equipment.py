@@ -33,7 +33,7 @@ class LeasedFaultSession:
     runner: FaultRunner
     lease: RunLease
 
-    def demand_life(self) -> None:
+    def check_lease(self) -> None:
         """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
         self.lease.demand()
         try:

@@ -43,7 +43,7 @@ from holdfast.runner.needs import Needs
 from holdfast.runner.subjects import Subject, for_every_subject, subject_of
 from holdfast.runner.tags import needs, promise_ids, waived
 from holdfast.scenario.drift import arrangement, surroundings
-from holdfast.scenario.fault_injection import Injector, fault_lasts, restarted_in_vain
+from holdfast.scenario.fault_injection import Injector, fault_lasts, unexplained_restarts
 from holdfast.scenario.outages import outages_of
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
@@ -148,7 +148,7 @@ def _set_up(world: World) -> str:
 def judge(suite: Suite, step: Any) -> None:
     """Takes back what a step has found when the cluster takes the run for dead. Raises Refusal with the reason."""
     try:
-        suite.demand_life()
+        suite.check_lease()
     except Refusal:
         step.exception = step.error_message = None  # behave keeps the first error: it would count as a broken promise
         raise
@@ -184,7 +184,7 @@ def _finish(world: World, *, failed: bool) -> None:
     red = failed or bool(world.contradiction) or any(entry.error for entry in done)
     # A scenario that is red for a reason of its own says nothing of an invariant that was kept in it.
     also_checked(promise for promise, kept in world.invariants.items() if not (kept and red))
-    world.suite.demand_life()
+    world.suite.check_lease()
     raise_first(done)
     if world.contradiction and not failed:
         raise Unknown(world.contradiction)
@@ -283,7 +283,7 @@ def _collect(world: World) -> None:
 def _explain(world: World) -> None:
     """The cause that a person would otherwise search for, if a look at the platform finds one."""
     try:
-        causes = [*faults_of_others(world.installation), *restarted_in_vain(world)]
+        causes = [*faults_of_others(world.installation), *unexplained_restarts(world)]
         found = known_causes(world.installation)
         if fault_lasts(world):  # what was found may be the run's own doing
             meanwhile = found

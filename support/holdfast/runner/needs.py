@@ -15,7 +15,7 @@ from holdfast.clusters.existing import EXISTING
 from holdfast.faults import volumes
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.workloads import instances, is_ready, is_reserved, takes_pods
+from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedulable
 from holdfast.profiles import Profile
 from holdfast.profiles.model import Workload
 from holdfast.profiles.stores import DATABASE
@@ -74,7 +74,7 @@ class Needs:
         return optional.why_absent(optional.VEGETA) if optional.unavailable(optional.VEGETA) else ""
 
     def _machines(self, number: int) -> str:
-        fit = [body for body in self._nodes if takes_pods(body) and (not is_reserved(body) or self._is_used(body))]
+        fit = [body for body in self._nodes if is_schedulable(body) and (not is_reserved(body) or self._is_used(body))]
         return (
             ""
             if len(fit) >= number

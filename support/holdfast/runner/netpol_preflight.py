@@ -42,7 +42,10 @@ Attempts = Callable[[], dict[str, Outcome]]
 def _attempts(strangers: ProbePods) -> Attempts:
     namespace = strangers.namespace()
     caller = strangers.add("caller", namespace, "caller")
-    known = {"free": strangers.add("free", namespace, "free"), "fenced": strangers.add_fenced("x", namespace, "fenced")}
+    known = {
+        "free": strangers.add("free", namespace, "free"),
+        "fenced": strangers.add_isolated("x", namespace, "fenced"),
+    }
     addresses = strangers.wait([caller, *known.values()])
     ways = [Way(word, addresses[one.name], ECHO_PORT) for word, one in known.items()]
 

@@ -31,7 +31,7 @@ from holdfast.runner.lifecycle import refuse_absent_system
 from holdfast.runner.needs import Needs
 from holdfast.runner.subjects import for_every_subject, subject_of
 from holdfast.runner.tags import needs, promise_ids, waived
-from holdfast.scenario.installation import entrances_by_machine
+from holdfast.scenario.installation import ingresses_by_node
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.workloads import Parts, PartState
 
@@ -183,7 +183,7 @@ def _missing_key(cluster: Cluster, namespace: str, place: str) -> Sequence[str]:
 
 def _missing_entrance(cluster: Cluster, name: str, entrance: str) -> Sequence[str]:
     try:
-        entrances_by_machine(cluster, entrance)
+        ingresses_by_node(cluster, entrance)
     except Unknown as error:
         return [f"nobody knows where the name of {name} leads, say it with `address` ({error})"]
     return []

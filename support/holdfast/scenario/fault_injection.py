@@ -13,7 +13,7 @@ from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults import history
 from holdfast.faults.base import Fault, FaultRunner, Injection, Marker
-from holdfast.faults.calls import CallsDisturbed
+from holdfast.faults.calls import ProxyFault
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
@@ -127,7 +127,7 @@ class Injector:
 def _calm_after(fault: Fault, usual: float) -> float:
     if isinstance(fault, NodeFault | ClusterPowerOff):
         return _CALM_AFTER_MACHINE_S
-    return _CALM_AFTER_CALLS_S if isinstance(fault, CallsDisturbed) else usual
+    return _CALM_AFTER_CALLS_S if isinstance(fault, ProxyFault) else usual
 
 
 def injector(world: World) -> Injector:
@@ -217,7 +217,7 @@ def _not_now(reason: str, seen: Sequence[str]) -> Refusal:
     return Refusal(f"{reason}: {told}.", "Mend that, then run it again.", ExitCode.UNSAFE_TARGET)
 
 
-def restarted_in_vain(world: World) -> list[str]:
+def unexplained_restarts(world: World) -> list[str]:
     """Instances that have restarted since the first fault although none hit them, each with why."""
     made = world.things.find(Injector)
     return made.restarts.unexpected(made.system) if made else []
@@ -244,7 +244,7 @@ def node_faults(world: World) -> NodeFaults:
     return world.suite.platform.node_faults
 
 
-def shaken_by_loss_of(system: Installation, node: str) -> list[Pod]:
+def affected_by_loss_of(system: Installation, node: str) -> list[Pod]:
     """All instances on a machine, and those anywhere that restart by themselves when their queue is away for long.
 
     Whatever works behind no website does so after 40 s without the queue, and the way to the new one is slow while

@@ -271,7 +271,7 @@ def _point(attempt: Attempt, zero: float) -> ChartPoint:
 
 
 @dataclass(slots=True)
-class PartHit(Incident):
+class WorkloadIncident(Incident):
     """A part was hit, or the calls to it, and nobody's role as a leader."""
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
@@ -298,7 +298,7 @@ def let_happen(
         runs = [traffic.run, *traffic.others] if traffic else []
         return ready.inject(fault, runs, hit, alongside=alongside)
     warm_up(world)
-    incident = PartHit(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
+    incident = WorkloadIncident(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
     world.incident = incident.strike(fault, hit=hit, alongside=alongside)
     return incident.injection
 

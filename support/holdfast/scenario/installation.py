@@ -200,7 +200,7 @@ class Installation:
     def entrances(self) -> Mapping[str, str]:
         """Machine -> address, of each entrance that is ready. Raises Unknown when there is none."""
         given = self.profile.site.address
-        return {given: given} if given else entrances_by_machine(self.cluster, self.profile.site.entrance)
+        return {given: given} if given else ingresses_by_node(self.cluster, self.profile.site.entrance)
 
     @property
     def entrance_addresses(self) -> list[str]:
@@ -373,10 +373,10 @@ def _answer(call: Call, came: HttpAnswer) -> Answer:
     return Answer(call.method, call.path, came.status or 0, came.text, headers, came.duration, came.error or "", sent)
 
 
-def entrances_by_machine(cluster: Cluster, namespace: str) -> dict[str, str]:
+def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
     """The address of each machine that carries a ready entrance. Raises Unknown when there is none."""
     pods = cluster.list("pods", namespace)
-    carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body) and is_entrance(body)}
+    carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body) and is_ingress_pod(body)}
     nodes = [body for body in cluster.list("nodes") if body["metadata"]["name"] in carrying]
     found = {body["metadata"]["name"]: _address(body) for body in sorted(nodes, key=_control_plane_first)}
     if not found:
@@ -384,7 +384,7 @@ def entrances_by_machine(cluster: Cluster, namespace: str) -> dict[str, str]:
     return found
 
 
-def is_entrance(pod: Json) -> bool:
+def is_ingress_pod(pod: Json) -> bool:
     """Whether it has its machine's port for HTTP or HTTPS, whichever ingress controller it is."""
     return any(port.get("hostPort") in (80, 443) for one in pod["spec"]["containers"] for port in one.get("ports", ()))
 

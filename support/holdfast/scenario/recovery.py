@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
-from holdfast.kube.workloads import failed_checks, last_told
+from holdfast.kube.workloads import failed_probes, last_timestamp
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, all_pods
 
@@ -72,8 +72,8 @@ class Restarts:
         """Which failure made the liveness check of a sound instance fail; empty when that is not why it restarted."""
         told = [
             str(one["message"])
-            for one in failed_checks(system.cluster, system.namespace, pod.uid, "liveness")
-            if last_told(one) >= self.since
+            for one in failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
+            if last_timestamp(one) >= self.since
         ]
         hit = dict.fromkeys(part for part, name, _ in self.before.values() if name in self.explained)
         if not hit or not any("will be restarted" in one for one in told):  # as the machine says that this was why

@@ -38,7 +38,7 @@ class FaultSession(Protocol):
     def runner(self) -> FaultRunner:
         """Injects and ends."""
 
-    def demand_life(self) -> None:
+    def check_lease(self) -> None:
         """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
 
     def release(self) -> None:
@@ -114,10 +114,10 @@ class Suite:
     # Entry of the profile, or "" -> how it was set up when the first scenario about it began.
     set_up: dict[str, str] = field(default_factory=dict)
 
-    def demand_life(self) -> None:
+    def check_lease(self) -> None:
         """See FaultSession: what is seen from then on tells nothing."""
         if self.faults.made:
-            self.faults.made.demand_life()
+            self.faults.made.check_lease()
 
     @property
     def run(self) -> str:

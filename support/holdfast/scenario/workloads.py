@@ -15,9 +15,9 @@ from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.scripts import Processes
-from holdfast.faults.sizes import InstancesStopped
+from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import Cluster, Json, NotFound
-from holdfast.kube.workloads import instances, not_started, replica_sets, restarted_again
+from holdfast.kube.workloads import crash_looping, instances, not_started, replica_sets
 from holdfast.profiles import Profile, model
 from holdfast.scenario import grpc_health
 
@@ -173,7 +173,7 @@ class Parts:
     def _read(self, body: Json) -> Pod:
         """An instance whose containers are started again and again is in trouble also while they run."""
         pod = read_pod(body)
-        restarted = [one for one in restarted_again(body.get("status", {})) if self._cluster.now() < one.until]
+        restarted = [one for one in crash_looping(body.get("status", {})) if self._cluster.now() < one.until]
         faults = history.spans(self._cluster) if restarted else ()
         again = [one for one in restarted if not any(span.covers(one.ended) for span in faults)]
         told = ", ".join(f"{one.container} ({one.why})" for one in again)
@@ -303,7 +303,7 @@ class Workload:
     def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """These instances are taken away, so that so many are left; after so many seconds it gets new ones."""
         names, kind = [pod.name for pod in pods], f"{self.entry.kind.lower()}s"
-        return InstancesStopped(self.system.namespace, kind, self.entry.name, names, seconds, left)
+        return ScaledDown(self.system.namespace, kind, self.entry.name, names, seconds, left)
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Instances stop without ending, and go on by themselves after so many seconds."""

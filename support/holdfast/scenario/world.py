@@ -141,7 +141,7 @@ class World:
         remark: Callable[[str], object] = (lambda _: None) if must_take_it else self.remarks.append
 
         def look(deadline: Deadline) -> T:
-            self.suite.demand_life()
+            self.suite.check_lease()
             return observe(deadline)
 
         try:

@@ -25,7 +25,7 @@ _MESH = f"If a service mesh demands mTLS there, exempt this port, or add the nam
 Way = Literal["dropped", "refused", "cut", "open"]
 
 
-def shut_out(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
+def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
     """The error for an entry of the profile, with its cause and its remedy."""
     lines = (f'The suite cannot get into "{name}", so nothing is known of it.', f"Seen:      {seen}")
     return AccessDenied("\n".join((*lines, f"Remedy:    {remedy}")), certain=certain)
@@ -57,7 +57,7 @@ class Access:
         for pod, way in zip(doubtful, self._ways(doubtful, errors), strict=True):
             if found := self._cause(pod, way, everywhere=everywhere, running=running):
                 seen = f"{pod.name} is ready, but port {self.port} {found[0]} ({errors[pod.name]})"
-                raise shut_out(self.workload.name, seen, found[1], certain=False)
+                raise access_denied(self.workload.name, seen, found[1], certain=False)
 
     @property
     def _system(self) -> Installation:
@@ -79,11 +79,13 @@ class Access:
         if way == "cut":
             return "closes the connection, as one that wants TLS does", f"{self.plain} {_MESH}".strip()
         if way == "dropped" and (everywhere or self._node_answers(pod.node)):
-            return f"cannot be reached from the namespace {NAMESPACE}", self._let_in(pod)
+            return f"cannot be reached from the namespace {NAMESPACE}", self._policy_remedy(pod)
         # Some network plug-ins reject what a policy forbids, which looks like a port without a listener.
         if way == "refused" and everywhere and (running or self._policies(pod) or self._serves_elsewhere(pod)):
             listen = f"Name the port on which it listens at the pod's address (key `{self.key}`)."
-            return "refuses connections in every pod", " ".join(filter(None, (listen, self.plain, self._let_in(pod))))
+            return "refuses connections in every pod", " ".join(
+                filter(None, (listen, self.plain, self._policy_remedy(pod)))
+            )
         return None
 
     def _node_answers(self, node: str) -> bool:
@@ -117,7 +119,7 @@ class Access:
             and selects(one["spec"].get("podSelector") or {}, pod.labels)
         ]
 
-    def _let_in(self, pod: Pod) -> str:
+    def _policy_remedy(self, pod: Pod) -> str:
         """A new policy selects only pods that are isolated already: it would shut everybody else out of others."""
         sender = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}}}
         rule = {"from": [sender], "ports": [{"port": port} for port in sorted({self.port, *self.ports})]}

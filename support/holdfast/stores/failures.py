@@ -13,7 +13,7 @@ from holdfast.faults.nodes import NodeCutOff, NodePowerOff
 from holdfast.faults.volumes import VolumeFull
 from holdfast.observer import recovery_budget
 from holdfast.observer.downtime import Moment
-from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, node_faults, shaken_by_loss_of
+from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector, node_faults
 from holdfast.scenario.incident import let_happen
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, Failover, SecondFailure, begin
@@ -92,7 +92,7 @@ def cut_off(world: World, noun: str, seconds: float) -> Failover:
 
 
 def _lose_node(incident: Failover, fault: Fault) -> Failover:
-    shaken = shaken_by_loss_of(incident.system, incident.leader.node)
+    shaken = affected_by_loss_of(incident.system, incident.leader.node)
     incident.causes = [*incident.causes, *incident.lost_with(incident.leader.node)]
     return incident.strike(fault, incident.budget("lost node"), shaken)
 

@@ -21,18 +21,18 @@ _WATCHED_S = 20.0  # seconds in which no second leader may appear once all is ca
 
 
 @dataclass(frozen=True, slots=True)
-class Holders:
+class SplitBrainSigns:
     """What speaks for a second holder of a role since the failure."""
 
     doubled: Sequence[str]
 
 
-def look(world: World, role: str) -> Holders:
+def look(world: World, role: str) -> SplitBrainSigns:
     """Raises Unknown when too little was seen to say anything."""
-    return Holders(store_of(world.installation, ROLES[role]).second_leaders(world))
+    return SplitBrainSigns(store_of(world.installation, ROLES[role]).second_leaders(world))
 
 
-def were_held_by_one() -> ComplaintMatcher[Holders]:
+def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
     """Matches when nothing speaks for a second holder."""
     return without_complaints("one at a time", lambda seen: seen.doubled)
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.proof import seen
 from holdfast.kube import Cluster
 from holdfast.kube.rbac import Permission
@@ -17,7 +17,7 @@ from holdfast.stores.store import Store
 
 
 @dataclass(slots=True)
-class Switchover(LeavesNothing):
+class Switchover(NothingToRevert):
     """`ask` sends the request. Unless the change is `awaited`, the scenario judges whether it came about."""
 
     store: Store

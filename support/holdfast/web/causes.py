@@ -19,7 +19,7 @@ _UNREADY = "publishNotReadyAddresses"
 _GRACE_S = 30  # the default of Kubernetes
 
 
-def why_turned_away(world: World, errors: Collection[str]) -> list[str]:
+def causes_of_errors(world: World, errors: Collection[str]) -> list[str]:
     """Causes of these errors; most need a rollout or a website as the scenario's subject."""
     system = world.installation
     if errors and (gaps := [text for part in released_parts(world) for text in look_at(system, part).gap]):

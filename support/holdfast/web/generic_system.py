@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import ClassVar
 
 from holdfast.base.waiting import Unknown
-from holdfast.scenario.installation import InClusterClient, Installation, entrances_by_machine
+from holdfast.scenario.installation import InClusterClient, Installation, ingresses_by_node
 from holdfast.scenario.traffic import Traffic
 from holdfast.web import visitors
 
@@ -40,7 +40,7 @@ class GenericSystem(Installation):
         if given := site.address or (site.host if site.host.translate(_OF_ADDRESSES) == "" else ""):
             return {given: given}
         try:
-            return entrances_by_machine(self.cluster, site.entrance)
+            return ingresses_by_node(self.cluster, site.entrance)
         except Unknown:
             return {site.host: site.host}
 

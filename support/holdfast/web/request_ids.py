@@ -13,7 +13,7 @@ from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
 from holdfast.web.logs import WRITTEN_S
-from holdfast.web.request_logs import know_every_question, read_request_logs
+from holdfast.web.request_logs import logged_every_request, read_request_logs
 
 _ID_HEADERS = ("x-request-id", "x-correlation-id")
 _RECENT_S = 120  # of log that are read: a scenario's requests are younger
@@ -54,7 +54,7 @@ def demand_logged(world: World, part: str) -> None:
     """Raises Broken unless each of the latest requests appears in the workload's logs."""
     system, asked = world.installation, world.things.latest(Requests)
     reason = f"A request is not in the log of the {part}"
-    world.eventually(lambda _: read_request_logs(system, asked, [part]), know_every_question(), WRITTEN_S, reason)
+    world.eventually(lambda _: read_request_logs(system, asked, [part]), logged_every_request(), WRITTEN_S, reason)
 
 
 def demand_forgotten(world: World) -> None:

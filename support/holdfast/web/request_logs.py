@@ -147,7 +147,7 @@ def _request_ids(text: str) -> list[str]:
     return found
 
 
-def know_every_question() -> ComplaintMatcher[RequestLogs]:
+def logged_every_request() -> ComplaintMatcher[RequestLogs]:
     def complaints(logs: RequestLogs) -> list[str]:
         found = []
         for part in logs.by_pod:
@@ -169,7 +169,7 @@ def every_instance_served() -> ComplaintMatcher[RequestLogs]:
     return without_complaints("at least one request served by every ready pod", complaints)
 
 
-def know_no_question() -> ComplaintMatcher[RequestLogs]:
+def logged_no_request() -> ComplaintMatcher[RequestLogs]:
     def complaints(logs: RequestLogs) -> list[str]:
         return [f"{part} has logged the request" for part in logs.by_pod if logs.known_to(part)]
 
@@ -179,7 +179,7 @@ def know_no_question() -> ComplaintMatcher[RequestLogs]:
 def demand_known(world: World) -> None:
     """Raises Broken unless every workload that the requests must reach logs all of them."""
     asked = world.things.get(CustomerRequests)
-    wanted, known = asked.known_to or _behind(world), know_every_question()
+    wanted, known = asked.known_to or _behind(world), logged_every_request()
     reason = "A request has not reached the application, or is not in its log"
     world.eventually(lambda _: read_request_logs(world.installation, asked, wanted), known, WRITTEN_S, reason)
 
@@ -196,7 +196,7 @@ def demand_unknown(world: World) -> None:
     asked = world.things.get(CustomerRequests)
     reason = "A request under an unknown name has reached the system"
     system, parts = world.installation, _behind(world)
-    throughout(lambda _: read_request_logs(system, asked, parts), know_no_question(), _UNSEEN_S, reason, every=1.0)
+    throughout(lambda _: read_request_logs(system, asked, parts), logged_no_request(), _UNSEEN_S, reason, every=1.0)
 
 
 def _behind(world: World) -> Sequence[str]:

@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.processes import ContainerState, Place, ProcessesFrozen, container_state
 from holdfast.faults.scripts import Processes
-from holdfast.kube.workloads import failed_checks
+from holdfast.kube.workloads import failed_probes
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
@@ -99,7 +99,7 @@ def _place(system: Installation, part: str, pod: Pod) -> Place:
 
 def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]]:
     """UID and count of each event about a failed liveness probe of the pod."""
-    told = failed_checks(system.cluster, system.namespace, pod.uid, "liveness")
+    told = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
     return [(str(one["metadata"]["uid"]), int(one.get("count") or 1)) for one in told]
 
 

@@ -152,7 +152,7 @@ def await_full_number(world: World, part: str, within: float = _REPLACED_S) -> N
 
 
 @dataclass(frozen=True, slots=True)
-class AskedFor:
+class Evictions:
     """The API server's responses to two consecutive evictions in one workload."""
 
     part: str
@@ -187,7 +187,7 @@ class AskedFor:
 class Maintenance:
     """The evictions of each workload in order, up to the first that broke the promise."""
 
-    asked: Sequence[AskedFor]
+    asked: Sequence[Evictions]
     parts: Sequence[str]  # all workloads with a second pod to evict
 
 
@@ -197,7 +197,7 @@ def ask_for_two_of_each(world: World) -> Maintenance:
     If the scenario's subject is a website, only the workloads that serve it are used.
     """
     begin_to_count(world)
-    asked: list[AskedFor] = []
+    asked: list[Evictions] = []
     if world.subject in world.installation.profile.web:
         workloads = [world.the(Workload, name) for name in world.installation.serving]
     else:
@@ -215,7 +215,7 @@ def ask_for_two_of_each(world: World) -> Maintenance:
     return Maintenance(asked, [one.name for one in workloads])
 
 
-def _evict_two(world: World, workload: Workload, *, alongside: bool) -> AskedFor:
+def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Evictions:
     system, pods = world.installation, workload.evictable()
     if len(pods) < 2:  # a second one must be evicted
         raise Unknown(f"{workload.name} has fewer than two pods to evict")
@@ -223,7 +223,7 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> AskedFor
     fault = PodsEvicted(system.namespace, [first.name, second.name])
     injector(world).once(fault, [first, second], [world.traffic.run], alongside=alongside)
     refused, budgets = [fault.refused.get(pod.name, "") for pod in pods[:2]], _budgets(system, first)
-    return AskedFor(
+    return Evictions(
         workload.name, first.name, second.name, refused[0], refused[1], budgets, second.name in fault.delayed
     )
 

@@ -86,10 +86,10 @@ def _of_workload(system: Installation, state: PartState) -> Iterator[ContainerRe
         if "deletionTimestamp" in body["metadata"]:
             continue
         for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
-            yield read_life(state.name, body["metadata"], entry)
+            yield read_container(state.name, body["metadata"], entry)
 
 
-def read_life(part: str, metadata: Json, entry: Json) -> ContainerRestarts:
+def read_container(part: str, metadata: Json, entry: Json) -> ContainerRestarts:
     """Parses one container status."""
     waiting = str(entry.get("state", {}).get("waiting", {}).get("reason", ""))
     last = _end(entry.get("lastState", {})) or _end(entry.get("state", {}))

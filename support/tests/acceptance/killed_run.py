@@ -14,7 +14,7 @@ from holdfast.faults.base import Fault
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.policies import PartsCutOff
+from holdfast.faults.policies import PolicyPartition
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
 from holdfast.faults.volumes import VolumeFull
@@ -41,7 +41,7 @@ FAULTS: Mapping[str, Callable[[float], Fault]] = {
     "processes-killed": lambda _: ProcessesKilled(SERVER, [REDIS_SERVER]),
     "pod-deleted": lambda _: PodDeleted(_SHOP, SERVER.pod, by_force=True),
     "released": lambda seconds: Released(_SHOP, _STATELESS, _CHANGE, "an annotation", seconds),
-    "parts-cut-off": lambda seconds: PartsCutOff(
+    "parts-cut-off": lambda seconds: PolicyPartition(
         [Place(_SHOP, "redis-sentinel-2", "sentinel")], _WATCHER, [_WAY], _CACHE, [], seconds
     ),
     "volume-full": lambda seconds: VolumeFull(STORE, VOLUME, seconds),

@@ -22,7 +22,7 @@ from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
 from holdfast.faults.pods import PodDeleted, PodsEvicted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
-from holdfast.faults.sizes import SizeSet
+from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube import Cluster
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
@@ -136,7 +136,7 @@ CASES = [
         "may not set sizes",
         "patch deployments/scale",
         forbidden("patch", "deployments", LAB, "scale"),
-        lambda: SizeSet(LAB, "app", 2),
+        lambda: ReplicasSet(LAB, "app", 2),
     ),
     Case(
         "may not release",

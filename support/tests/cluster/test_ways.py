@@ -11,7 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.clients.reachability import Outcome, Way, try_ways
+from holdfast.clients.reachability import Outcome, Way, try_targets
 from holdfast.kube.execution import ExecResult
 
 HOME = "127.0.0.1"
@@ -41,7 +41,9 @@ def tried(port, *hows, within=10, path=os.environ["PATH"]):
         )
         return ExecResult(done.stdout.decode(), done.stderr.decode(), done.returncode)
 
-    return try_ways(SimpleNamespace(exec=execute), "n", "p", None, [Way(how, HOME, port, how) for how in hows], within)
+    return try_targets(
+        SimpleNamespace(exec=execute), "n", "p", None, [Way(how, HOME, port, how) for how in hows], within
+    )
 
 
 def test_each_protocol_gets_its_answer_and_a_slow_target_its_delay(server):

@@ -21,7 +21,7 @@ from holdfast.checks import volumes
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.sizes import InstancesStopped
+from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.run import ObserverError
@@ -37,7 +37,7 @@ from holdfast.stores.postgres import backup, replication_at_rest
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.redis import memory
-from holdfast.stores.redis.faults import ClientsHeld
+from holdfast.stores.redis.faults import ClientsPaused
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.view import agrees_on_one_master
 from support.tests.components.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
@@ -232,7 +232,7 @@ def test_a_server_that_nothing_in_its_container_can_stop_lets_everybody_wait() -
     assert isinstance(_cache(cluster).frozen([POD], 20), ProcessesFrozen)
     cluster.answer = lambda pod, command: ExecResult("", "process 1 is never a target", 64)
     fault = _cache(cluster, answer).frozen([POD], 20)
-    assert isinstance(fault, ClientsHeld)
+    assert isinstance(fault, ClientsPaused)
     fault.inject(cluster.as_cluster())
     assert told == [["CLIENT", "PAUSE", "20000", "ALL"]]
     assert fault.verify_injected(cluster.as_cluster(), 1) == "1 servers let everybody wait"
@@ -295,7 +295,7 @@ def test_one_of_several_instances_is_stopped_unless_its_data_would_go_with_it() 
     cluster = FakeCluster()
     body: dict[str, Any] = {"metadata": {"name": "sentinel"}, "spec": {"replicas": 3}}
     cluster.put("statefulsets", body, SPACE)
-    fault = InstancesStopped(SPACE, "statefulsets", "sentinel", ["sentinel-2"], 60, left=2)
+    fault = ScaledDown(SPACE, "statefulsets", "sentinel", ["sentinel-2"], 60, left=2)
     assert fault.precheck(cluster.as_cluster()) == "3 instances"
     fault.inject(cluster.as_cluster())
     assert fault.verify_injected(cluster.as_cluster(), 1) == "sentinel has 2 instances"
@@ -317,7 +317,7 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     redis: Any = fake(
         sentinels=fake(password="watch"), sentinel=fake(port=26380), system=fake(observer=observer), password="data"
     )
-    RedisStore.ask_watcher(redis, fake(ip="10.0.0.1"), ["PING"])
+    RedisStore.ask_sentinel(redis, fake(ip="10.0.0.1"), ["PING"])
     assert asked == [("10.0.0.1", 26380, "watch", [["PING"]])]
 
 

@@ -15,7 +15,7 @@ from hamcrest import equal_to, has_property
 from holdfast.base.waiting import Unknown, eventually
 from holdfast.calls import proxy_faults
 from holdfast.calls.call_counts import called, count
-from holdfast.calls.order import called_in_turn, held_up
+from holdfast.calls.order import called_sequentially, held_up
 from holdfast.calls.proxy import proxy_of
 from holdfast.calls.traces import Span, read_spans, show_each_service
 from holdfast.clients.http import trace_id, traceparent
@@ -155,12 +155,12 @@ def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyClust
     proxy_faults.delay(scene, STOCK, 0.2, 20)
     running.call(STOCK, request="in-turn")
     running.call(PRICE, request="in-turn")
-    eventually(lambda _: called_in_turn(proxy, ["in-turn"]), equal_to(told), 5, "The calls must be in the log")
+    eventually(lambda _: called_sequentially(proxy, ["in-turn"]), equal_to(told), 5, "The calls must be in the log")
     with ThreadPoolExecutor() as pool:
         assert list(pool.map(lambda service: running.call(service, request="at-once"), (STOCK, PRICE))) == [200, 200]
     running.call(STOCK, request="last")
     eventually(lambda _: proxy.calls(STOCK)[-1]["request_id"], equal_to("last"), 5, "The calls must be in the log")
-    assert called_in_turn(proxy, ["at-once"]) == []
+    assert called_sequentially(proxy, ["at-once"]) == []
 
 
 @pytest.mark.parametrize(("calls", "waited", "named"), [(1, 3.0, True), (10, 3.0, False), (1, 0.1, False)])

@@ -165,7 +165,7 @@ BLIND = replace(SAMPLE, use={}, need=0, trouble=[f"{autoscaler.NO_METRICS} (503)
 SILENT = replace(GROWN, silent=["e"])
 POD = Pod("a", "u", "ip", "holdfast-1", True, "r", {}, 0, False, "")
 PART = PartState("application", "django", True, 2, 2, True, "r", [POD, replace(POD, name="b")], None)
-MOVED = nodes.Moved([PART], "holdfast-3", [], ["redis-2"])
+MOVED = nodes.Rescheduling([PART], "holdfast-3", [], ["redis-2"])
 AWAY = replace(PART, pods=[POD, replace(POD, name="b", node="holdfast-3")])
 
 
@@ -178,7 +178,7 @@ class Case:
 
 CASES: dict[str, Callable[[], Case]] = {
     "sees fresh figures": lambda: Case(
-        autoscaler.sees_fresh_figures(60),
+        autoscaler.sees_fresh_metrics(60),
         VIEW,
         (autoscaler.AutoscalerView(exists=False), "there is no HPA"),
         (replace(VIEW, figures=PodMetrics(error="503")), "autoscaler has no metrics: metrics API not available (503)"),
@@ -189,7 +189,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(VIEW, instances=[]), "no pod is ready"),
     ),
     "holds what was agreed": lambda: Case(
-        autoscaler.holds_what_was_agreed(AGREED, "Deployment django"),
+        autoscaler.matches_profile(AGREED, "Deployment django"),
         VIEW,
         (replace(VIEW, minimum=2), "minReplicas is 2 instead of 3"),
         (replace(VIEW, maximum=50), "maxReplicas is 50 instead of 5"),
@@ -372,5 +372,5 @@ def test_the_chart_shows_demand_sizes_and_answers() -> None:
 @pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])
 def test_an_autoscaler_that_may_not_scale_is_not_as_agreed(way: str) -> None:
     body = {**HPA, "spec": {**HPA["spec"], "behavior": {way: {"selectPolicy": "Disabled"}}}}
-    told = autoscaler.holds_what_was_agreed(AGREED, "Deployment django").complaints(autoscaler.view_of(body, FRESH, []))
+    told = autoscaler.matches_profile(AGREED, "Deployment django").complaints(autoscaler.view_of(body, FRESH, []))
     assert told == [f"{way} is switched off (selectPolicy: Disabled)"]

@@ -20,10 +20,10 @@ SETTINGS = {name: dict.fromkeys(keys, "value-1") for name, keys in AGREED.settin
 SECRETS = {name: {key: f"{LONG}{len(name)}{len(key)}" for key in keys} for name, keys in AGREED.secrets.items()}
 EFFECTS = {"app-secrets/DJANGO_SECRET_KEY": "sign-ins are valid on one instance only"}
 REQUIRED = frozenset({("postgres-secrets", "app-password")})
-KEPT = configuration.KeptConfiguration(PROFILE, SETTINGS, SECRETS, REQUIRED, EFFECTS, dict.fromkeys(EFFECTS, 50))
+KEPT = configuration.StoredConfiguration(PROFILE, SETTINGS, SECRETS, REQUIRED, EFFECTS, dict.fromkeys(EFFECTS, 50))
 
 
-def kept(*, settings: Any = None, secrets: Any = None) -> configuration.KeptConfiguration:
+def kept(*, settings: Any = None, secrets: Any = None) -> configuration.StoredConfiguration:
     changed = {name: {**SETTINGS[name], **(settings or {}).get(name, {})} for name in SETTINGS}
     hidden = {name: {**SECRETS[name], **(secrets or {}).get(name, {})} for name in SECRETS}
     return replace(KEPT, settings=_without_none(changed), secrets=_without_none(hidden))

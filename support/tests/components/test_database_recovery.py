@@ -28,7 +28,7 @@ ENTRY = leadership.HistoryEntry(True, "no recovery target", "2026-01-01", "db-1"
 CHANGE = leadership.Change("db-0", ["db-1"], ENTRY)
 PLANNED = replace(CHANGE, leads="db-1", proof="the supervisor of db-0 was asked: accepted")
 SYNCHRONY = rejoin.Synchrony("db-2", "db-2", "db-2", frozen=True)
-RETURN = rejoin.Return(DATABASE, "db-1", "replica", {"db-0": 0, "db-1": 0, "db-2": 0})
+RETURN = rejoin.RejoinState(DATABASE, "db-1", "replica", {"db-0": 0, "db-1": 0, "db-2": 0})
 REFUSED = Attempt("sales", 1, 0.0, 0.0, 10.0, "fail", '{"error": "busy", "reason": "last answer 6 s ago"}', 503)
 NOT_READY = '{"status": "not_ready", "database": {"status": "unavailable", "reason": "last answer 6 s ago"}'
 SAID = away.Said("d-0", READY, 13.0, 503, NOT_READY)
@@ -108,14 +108,14 @@ CASES: dict[str, Callable[[], Case]] = {
     ),
     "lives": lambda: Case(
         served.are_the_same(),
-        served.Lives(3, []),
-        (served.Lives(3, ["d-0"]), "d-0 was restarted or replaced"),
+        served.PodIdentities(3, []),
+        (served.PodIdentities(3, ["d-0"]), "d-0 was restarted or replaced"),
     ),
     "restarts": lambda: Case(
         cold_start.at_most_once(),
-        cold_start.StartedAgain({"db-0": 1, "redis-0": 0}),
-        (cold_start.StartedAgain({"db-0": 2}), "db-0 has restarted 2 times"),
-        (cold_start.StartedAgain({}), "there is no instance"),
+        cold_start.RestartCounts({"db-0": 1, "redis-0": 0}),
+        (cold_start.RestartCounts({"db-0": 2}), "db-0 has restarted 2 times"),
+        (cold_start.RestartCounts({}), "there is no instance"),
     ),
 }
 
@@ -142,7 +142,7 @@ def test_what_is_broken_is_refused_with_its_cause(name: str, index: int) -> None
         (rejoin.is_taken_over(), replace(SYNCHRONY, frozen=False)),
         (away.tells_that_database_is_away(12), health(LIVES)),
         (away.tells_that_database_is_away(12), health(replace(SAID, after=5.0), LIVES)),
-        (served.are_the_same(), served.Lives(0, [])),
+        (served.are_the_same(), served.PodIdentities(0, [])),
         (rejoin.has_one_leader("db-0"), with_member(2, follows=None)),
     ],
 )

@@ -17,7 +17,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.autoscaler import load_calibration, load_peak, samples
-from holdfast.autoscaler.autoscaler import read_figures
+from holdfast.autoscaler.autoscaler import read_pod_metrics
 from holdfast.autoscaler.samples import Sample
 from holdfast.base.errors import Refusal
 from holdfast.base.progress import Steps
@@ -27,7 +27,7 @@ from holdfast.clusters import load_generator
 from holdfast.clusters.embedded import programs
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.sizes import SizeSet
+from holdfast.faults.sizes import ReplicasSet
 from holdfast.observer import load as loading
 from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, together
 from holdfast.profiles import load_profile
@@ -48,7 +48,7 @@ def sized(size: int, generation: int) -> dict[str, Any]:
 
 
 def test_a_size_set_by_hand_is_proved_by_a_change_and_put_back_unless_it_was_corrected() -> None:
-    fake, fault = FakeCluster(), SizeSet("shop", "django", 6)
+    fake, fault = FakeCluster(), ReplicasSet("shop", "django", 6)
     fake.put("deployments", sized(3, 1), "shop")
     assert fault.precheck(fake.as_cluster()) == "3 instances"
     fault.inject(fake.as_cluster())
@@ -62,7 +62,7 @@ def test_a_size_set_by_hand_is_proved_by_a_change_and_put_back_unless_it_was_cor
     fault.revert(fake.as_cluster())
     assert len(fake.mutations) == mutations
     with pytest.raises(Refusal):
-        SizeSet("shop", "django", 3).precheck(fake.as_cluster())
+        ReplicasSet("shop", "django", 3).precheck(fake.as_cluster())
 
 
 def test_a_workload_that_is_stopped_has_no_instance_and_gets_its_size_back() -> None:
@@ -202,17 +202,17 @@ def test_every_request_of_a_load_is_counted() -> None:
 
 def test_a_crowd_is_judged_by_the_moments_at_which_each_was_to_come() -> None:
     served = [replace(attempt(at / 10), planned=at / 10 - 0.2, end=at / 10 + 0.4) for at in range(100)]
-    got = load_ramp.what_they_got(
+    got = load_ramp.served_under(
         LoadResult((*served[:95], *(replace(one, outcome="fail") for one in served[95:])), 100), 10
     )
     assert (got.requests, got.failed, round(got.p95, 3)) == (100, 5, 0.6)
     with pytest.raises(Unknown, match="did not keep its schedule"):
-        load_ramp.what_they_got(LoadResult(tuple(served), 200), 10)
+        load_ramp.served_under(LoadResult(tuple(served), 200), 10)
 
 
 def test_a_quiet_beginning_does_not_hide_a_slow_peak() -> None:
     served = tuple(replace(attempt(at / 10), end=at / 10 + (0.9 if at >= 97 else 0.1)) for at in range(100))
-    waited = [load_ramp.what_they_got(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
+    waited = [load_ramp.served_under(LoadResult(served, 100), 10, grows).p95 for grows in (0, 8)]
     assert waited == pytest.approx([0.1, 0.9])
 
 
@@ -358,5 +358,5 @@ def test_the_age_of_figures_is_counted_by_the_clusters_clock() -> None:
     system.cluster.now.return_value = datetime.fromisoformat("2001-01-01T10:00:20Z")  # far from this machine's
     figure = {"metadata": {"name": "web-0"}, "timestamp": "2001-01-01T10:00:00Z"}
     system.cluster.list = lambda kind, *_: [figure] if kind == "podmetrics" else []
-    assert read_figures(system).ages == {"web-0": 20}
+    assert read_pod_metrics(system).ages == {"web-0": 20}
     assert [one.age for one in usage.read(system).figures] == [20]

@@ -106,7 +106,7 @@ def over(cluster: FakeCluster, members: Any, profile: str) -> World:
         limits=Limits(at_rest=0.3),
         observer=lambda: members,
         faults=lambda: fake(runner=runner),
-        demand_life=lambda: None,
+        check_lease=lambda: None,
     )
     made = World(suite, "orders")
     made.installation = Installation(made)

@@ -86,11 +86,11 @@ def test_what_an_autoscaler_gives_back_is_no_failure() -> None:
 def test_a_container_is_read() -> None:
     ended = {"reason": "OOMKilled", "exitCode": 137, "finishedAt": "2026-01-01T12:05:00Z"}
     entry = {"name": "c", "restartCount": 2, "state": {"running": {}}, "lastState": {"terminated": ended}}
-    life = restarts.read_life("redis", {"name": "p", "uid": "u"}, entry)
+    life = restarts.read_container("redis", {"name": "p", "uid": "u"}, entry)
     assert (life.restarts, life.waiting) == (2, "")
     assert life.last == restarts.End("OOMKilled", 137, KILLED.at)
     waiting = {"name": "c", "restartCount": 0, "state": {"waiting": {"reason": "ImagePullBackOff"}}}
-    assert restarts.read_life("redis", {"name": "p", "uid": "u"}, waiting).waiting == "ImagePullBackOff"
+    assert restarts.read_container("redis", {"name": "p", "uid": "u"}, waiting).waiting == "ImagePullBackOff"
 
 
 class Clock(FakeCluster):

@@ -205,7 +205,7 @@ BODY: dict[str, Any] = {
     "spec": {"volumeName": "pv-1", "resources": {"requests": {"storage": "1Gi"}}},
     "status": {"phase": "Bound", "capacity": {"storage": "1024Mi"}},
 }
-USER = volumes.Used("db-0", True, ["/data"], [volumes.DataFolder("/data/pgroot", "/data")])
+USER = volumes.ClaimMount("db-0", True, ["/data"], [volumes.DataFolder("/data/pgroot", "/data")])
 CLAIM = volumes.Claim("database", "pgdata-db-0", "1Gi", "/data", BODY, [USER])
 LOST = "database data is not on a persistent volume"
 

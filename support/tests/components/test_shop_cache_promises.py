@@ -122,7 +122,7 @@ def test_a_shop_without_the_basket_or_with_a_longer_life_is_named() -> None:
 
 
 def sample(at: float, first: str, second: str = "master", process: str = "new", age: float = 0.0) -> roles.Sample:
-    servers = {"redis-0": roles.Answered(first, process, age), "redis-1": roles.Answered(second, "x", 900)}
+    servers = {"redis-0": roles.RoleReply(first, process, age), "redis-1": roles.RoleReply(second, "x", 900)}
     return roles.Sample(at, servers)
 
 
@@ -340,8 +340,8 @@ def test_a_server_that_does_not_answer_has_no_role() -> None:
 
     cache: Any = type("Cache", (), {"ask_server": staticmethod(ask_server)})
     watch = roles.RoleWatch(type("System", (), {"cache": cache})())
-    assert watch._ask(POD, "one") == roles.Answered("slave", "abc", 7.0)
-    assert watch._ask(replace(POD, ip="10.0.0.9"), "one") == roles.Answered("")
+    assert watch._ask(POD, "one") == roles.RoleReply("slave", "abc", 7.0)
+    assert watch._ask(replace(POD, ip="10.0.0.9"), "one") == roles.RoleReply("")
 
 
 def test_contents_are_compared_as_the_shop_was_given_them() -> None:
@@ -362,7 +362,7 @@ def test_without_a_system_a_value_is_written_to_the_master_itself() -> None:
     view = CacheView([Server(POD, "master", [], "")], [type("W", (), {"master": "redis-0", "pod": POD})()], 2)
     cache = SimpleNamespace(view=lambda: view, ask_server=ask_server, keys_of=lambda *_: list(kept))
     world: Any = SimpleNamespace(installation=SimpleNamespace(cache=cache))
-    keeper, value = durability.DirectKeeper(), durability.Value("v", "x")
+    keeper, value = durability.DirectValueClient(), durability.Value("v", "x")
     keeper.put(world, value, 60)
     shown = keeper.show(world, value)
     assert (shown.place, shown.content, shown.left) == ("the master", "x", 59.0)

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import network_policies
-from holdfast.clients.reachability import Outcome, Tried, Way, judge, knock, try_ways
+from holdfast.clients.reachability import Outcome, Tried, Way, judge, knock, try_targets
 from holdfast.kube import Cluster
 from holdfast.kube.execution import ExecResult
 from support.tests.components.test_shop_views import POD
@@ -51,7 +51,7 @@ def container(stdout: str, stderr: str = "") -> Cluster:
 
 def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
     ways = [Way("a", "h", 1, "redis"), Way("b", "h", 2, "sql"), Way("c", "h", 3, "name"), Way("d", "h", 4)]
-    tried = try_ways(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
+    tried = try_targets(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
     assert [one.outcome for one in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
     assert [one.seconds for one in tried[:2]] == [3.0, 0.02]
     assert "bash: broken" in tried[3].said

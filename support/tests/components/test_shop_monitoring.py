@@ -228,7 +228,7 @@ def test_figures_are_read_as_the_cluster_writes_them() -> None:
     assert [usage.quantity(text) for text in ("5m", "2", "0")] == [Decimal("0.005"), Decimal(2), Decimal(0)]
     used = {"name": "django", "usage": {"cpu": "5m", "memory": "1Ki"}}
     body = {"metadata": {"name": "a"}, "timestamp": "2026-01-01T00:00:00Z", "containers": [used]}
-    figure = usage.figure_of(body, datetime(2026, 1, 1, 0, 0, 30, tzinfo=UTC))
+    figure = usage.pod_usage_of(body, datetime(2026, 1, 1, 0, 0, 30, tzinfo=UTC))
     assert (figure.age, figure.containers) == (30.0, {"django": (Decimal("0.005"), Decimal(1024))})
 
 

@@ -50,7 +50,7 @@ def test_every_other_instance_must_have_served() -> None:
 # ---------------------------------------------------------------- maintenance
 
 PARTS = ("application", "front", "database")
-ASKED = [replacement.AskedFor(part, "a", "b", "", "the budget needs it", 1) for part in PARTS]
+ASKED = [replacement.Evictions(part, "a", "b", "", "the budget needs it", 1) for part in PARTS]
 
 
 def test_one_of_each_part_is_accepted() -> None:

@@ -7,10 +7,10 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from holdfast.autoscaler.autoscaler import GrowthRules
-from holdfast.autoscaler.load_peak import LoadPeakStory
+from holdfast.autoscaler.autoscaler import HpaRules
+from holdfast.autoscaler.load_peak import LoadPeak
 from holdfast.autoscaler.samples import Sample
-from holdfast.autoscaler.sizes import SizeByHand
+from holdfast.autoscaler.sizes import ManualScale
 from holdfast.faults.base import Injection
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS
 from holdfast_examples.jewelry_shop.binding.settings import Own
@@ -54,7 +54,7 @@ def customers(*, good: int = 1200, late: float = 0.0) -> list[Any]:
 
 def story(
     samples: Sequence[Sample], now: Sample = SAMPLE, looks: Sequence[Any] = (), reached: float | None = None
-) -> LoadPeakStory:
+) -> LoadPeak:
     """A rush from 10 s to 80 s in which so much was seen."""
     found = list(looks) or customers()
     journal = SimpleNamespace(
@@ -68,12 +68,12 @@ def story(
     run = SimpleNamespace(attempts=lambda: found, to_suite_time=lambda moment: moment)
     traffic: Any = SimpleNamespace(run=run, stop=lambda: journal, leading=LOOKS)
     before, loads = frozenset("abc"), [_LOAD]
-    rush = LoadPeakStory(_SYSTEM, traffic, SETTINGS, 0.05, sampler(samples, now), before, loads, 10.0, 80.0)
+    rush = LoadPeak(_SYSTEM, traffic, SETTINGS, 0.05, sampler(samples, now), before, loads, 10.0, 80.0)
     rush.result, rush.injection, rush.reached = STORY.result, _INJECTION, reached
     return rush
 
 
-def _in(system: Any, rush: LoadPeakStory) -> LoadPeakStory:
+def _in(system: Any, rush: LoadPeak) -> LoadPeak:
     return replace(rush, system=system)
 
 
@@ -95,13 +95,13 @@ _OLD = replace(FRESH, ages={"a": 8.0, "b": 61.0})
 
 CONTROLS: dict[str, Control] = {
     "sight of the autoscaler": looked_at(
-        "autoscaler.read_figures",
+        "autoscaler.read_pod_metrics",
         FRESH,
         _OLD,
-        GrowthRules(VIEW, SHOP),
+        HpaRules(VIEW, SHOP),
         **{"installation.cluster.get": HPA, "installation.parts.ready_pods": [POD, replace(POD, name="b")]},
     ),
-    "size set by hand": thing(SizeByHand(6, 0.0, sampler([])), SizeByHand(6, 0.0, sampler([], _ROOMY))),
+    "size set by hand": thing(ManualScale(6, 0.0, sampler([])), ManualScale(6, 0.0, sampler([], _ROOMY))),
     "growth": thing(story(grown()), story(grown(_BUSY))),
     "speed of growth": thing(story(grown()), story(grown(since=71))),
     "largest size": thing(story(grown()), story(grown(_CROWDED))),

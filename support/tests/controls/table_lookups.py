@@ -7,7 +7,7 @@ from datetime import timedelta
 from functools import partial
 from typing import Any
 
-from holdfast.autoscaler.autoscaler import GrowthRules
+from holdfast.autoscaler.autoscaler import HpaRules
 from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.stores.leaders import Leader
 from holdfast.stores.postgres.backup import LatestBackup
@@ -56,7 +56,7 @@ def _behind(trouble: str) -> InternalAddresses:
 
 _AGREED = budget_of(seen_quota())
 _STRICTER = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
-_RULES = GrowthRules(VIEW, SHOP)
+_RULES = HpaRules(VIEW, SHOP)
 _ROOMY = Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 _BACKUP = LatestBackup("nightly", timedelta(hours=24), timedelta(hours=25))
 _NEEDED = [attempt(OK), attempt(OK, caller=WATCHER, part="cache watcher")]

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any, cast
 
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.kube.execution import ExecResult
@@ -21,7 +21,7 @@ PARTS = {"database": Workload.model_validate({"statefulset": "db", "replicas": 3
 
 
 @dataclass
-class Sweep(LeavesNothing):
+class Sweep(NothingToRevert):
     """A fault that names nobody: it may hit everything in a namespace, and takes the instance db-0 away."""
 
     namespace: str

@@ -16,7 +16,7 @@ from holdfast.kube.authentication import SignIn
 from holdfast.kube.client import Cluster
 from holdfast.kube.kubeconfig import Access
 from holdfast.kube.transport import ApiTransport
-from holdfast.workloads.replacement import AskedFor, Maintenance, one_at_a_time
+from holdfast.workloads.replacement import Evictions, Maintenance, one_at_a_time
 from support.tests.fakes.certificates import served
 
 Json = dict[str, Any]
@@ -76,19 +76,19 @@ def test_throttling_that_lasts_is_no_refusal(monkeypatch: pytest.MonkeyPatch) ->
         evicted(GRANTED, THROTTLED)
 
 
-def kept(asked: AskedFor) -> bool:
+def kept(asked: Evictions) -> bool:
     return one_at_a_time().matches(Maintenance([asked], ["site"]))
 
 
 def test_a_refusal_without_a_budget_is_never_green() -> None:
-    asked = AskedFor("site", "a", "b", "", VIOLATES, 1)
+    asked = Evictions("site", "a", "b", "", VIOLATES, 1)
     assert kept(asked)
     with pytest.raises(Unknown, match="no PodDisruptionBudget covers it"):
         kept(replace(asked, budgets=0))
 
 
 def test_a_second_eviction_that_was_granted_late_is_red_only_without_a_budget() -> None:
-    asked = AskedFor("site", "a", "b", "", "", 0, second_delayed=True)
+    asked = Evictions("site", "a", "b", "", "", 0, second_delayed=True)
     assert not kept(asked)
     with pytest.raises(Unknown, match="a may have been replaced"):
         kept(replace(asked, budgets=1))

@@ -12,7 +12,7 @@ from holdfast.base.errors import Refusal
 from holdfast.clients.reachability import Way
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.intents import ByPatch
-from holdfast.faults.policies import ConnectionKill, PartsCutOff, without
+from holdfast.faults.policies import ConnectionKill, PolicyPartition, without
 from holdfast.faults.processes import Place
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.selectors import selects
@@ -84,10 +84,10 @@ def policy(name: str, labels: dict[str, str], rules: list[Any]) -> dict[str, Any
     }
 
 
-def cut_off() -> PartsCutOff:
+def cut_off() -> PolicyPartition:
     store = ConnectionKill(Place("shop", "store-0", "store"), ["end"])
     way = Way("store-0", "10.0.0.1", 5432, "sql")
-    return PartsCutOff([Place("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
+    return PolicyPartition([Place("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
 
 
 def test_parts_are_cut_off_their_sessions_ended_and_the_policy_is_put_back() -> None:

@@ -15,7 +15,7 @@ from holdfast.faults.intents import ByPatch, read_all
 from holdfast.faults.pods import PodsEvicted
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.releases import Released, rolled_out
-from holdfast.faults.sizes import InstancesStopped
+from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.errors import ApiError
 from holdfast.workloads.rollout import missing_image
 from support.tests.fakes.faults_fakes import FakeCluster, shop
@@ -91,7 +91,7 @@ def test_nothing_is_patched_when_the_former_version_is_back_already() -> None:
     assert cluster.mutations.count("patch deployments") == before
 
 
-CHANGES = [release(), InstancesStopped("shop", "deployments", "till", ["till-1"], 40)]
+CHANGES = [release(), ScaledDown("shop", "deployments", "till", ["till-1"], 40)]
 
 
 @pytest.mark.parametrize("fault", CHANGES, ids=lambda fault: fault.kind)

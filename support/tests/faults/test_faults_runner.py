@@ -17,13 +17,13 @@ from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.kube.execution import ExecResult
-from holdfast.observer.observer import RedisAnswerError
+from holdfast.observer.observer import RespError
 from holdfast.observer.run import ObserverError
 from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
-from holdfast.stores.postgres.managers.patroni.switchover import DatabaseSwitchover, HandoverAsked
-from holdfast.stores.redis.switchover import CacheMasterMove, _is_suitable
+from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
+from holdfast.stores.redis.switchover import SentinelFailover, _is_suitable
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 
 PLACE = Place("shop", "db-0", "postgres")
@@ -205,7 +205,7 @@ def test_a_handover_is_proven_by_the_new_leader() -> None:
         return ExecResult(f'{{"members": [{{"name": "{leader[0]}", "role": "leader"}}]}}', "", 0)
 
     cluster.answer = answer
-    injection = runner(cluster).inject(DatabaseSwitchover(PLACE, "db-0", "db-1"), within=0.1)
+    injection = runner(cluster).inject(PatroniSwitchover(PLACE, "db-0", "db-1"), within=0.1)
     assert injection.proof == "db-1 leads instead of db-0"
 
 
@@ -217,11 +217,11 @@ def test_a_refused_cache_move_is_told() -> None:
 
     def ask(words: Sequence[str]) -> object:
         if words[1] == "FAILOVER":
-            raise RedisAnswerError("NOGOODSLAVE")
+            raise RespError("NOGOODSLAVE")
         return [["name", "redis-1", *GOOD]] if words[1] == "REPLICAS" else ["redis-0", "6379"]
 
     with pytest.raises(FaultFailed, match="NOGOODSLAVE"):
-        runner(cluster).inject(CacheMasterMove(PLACE, "mymaster", ask), within=0.1)
+        runner(cluster).inject(SentinelFailover(PLACE, "mymaster", ask), within=0.1)
 
 
 @pytest.mark.parametrize(
@@ -245,7 +245,7 @@ def test_a_refused_handover_is_an_answer() -> None:
         return ExecResult("", "no good candidates", 22) if "switchover" in command[2] else ExecResult(leads, "", 0)
 
     cluster.answer = answer
-    injection = runner(cluster).inject(HandoverAsked(PLACE, "db-0"))
+    injection = runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0"))
     assert "no good candidates" in injection.proof
 
 
@@ -255,7 +255,7 @@ def test_a_supervisor_that_does_not_know_who_asks_has_refused_nothing() -> None:
     unknown = ExecResult("no auth header received", "curl: (22) The requested URL returned error: 401\n", 22)
     cluster.answer = lambda pod, command: unknown if "switchover" in command[2] else ExecResult(leads, "", 0)
     with pytest.raises(FaultFailed, match="error: 401 no auth header received"):
-        runner(cluster).inject(HandoverAsked(PLACE, "db-0"))
+        runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0"))
 
 
 def test_rows_of_its_own_are_proved_and_only_a_leader_gets_them() -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.faults.proof import FaultFailed
 from holdfast.stores.postgres.lock import LockHeld
-from holdfast.stores.redis.faults import CacheEmptied
+from holdfast.stores.redis.faults import CacheFlushed
 
 CLUSTER: Any = None  # neither asks it
 
@@ -38,7 +38,7 @@ def test_a_cache_must_have_forgotten_what_it_was_given(*, forgets: bool) -> None
                 keys.clear()
         return [len(keys)]
 
-    fault = CacheEmptied("shop", "redis-0", tell)
+    fault = CacheFlushed("shop", "redis-0", tell)
     fault.inject(CLUSTER)
     if forgets:
         assert "has forgotten" in fault.verify_injected(CLUSTER, 0)

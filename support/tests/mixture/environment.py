@@ -78,7 +78,7 @@ def after_step(context: Any, step: Any) -> None:
         refusal = Refusal("The cluster takes this run for dead.", "Start it again.", ExitCode.MISSING_RIGHT)
         from holdfast.runner import lifecycle  # a second of every start, and few runs come here
 
-        lifecycle.judge(MagicMock(demand_life=MagicMock(side_effect=refusal)), step)
+        lifecycle.judge(MagicMock(check_lease=MagicMock(side_effect=refusal)), step)
 
 
 def remove_shop(slug: str) -> None:

@@ -11,7 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Unreachable
 from holdfast.observer.clock import ClockReading
-from holdfast.observer.observer import Observer, ObserverError, RedisAnswerError
+from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ProbeRun
 
@@ -166,7 +166,7 @@ def test_redis_answers_and_refusals() -> None:
     asking, _ = observer({"answers": ["OK", None]})
     assert asking.ask_redis("redis", 6379, "p", [["SET", "a", "b"], ["GET", "c"]]) == ["OK", None]
     refusing, _ = observer({"answers": [{"refused": "READONLY no"}]})
-    with pytest.raises(RedisAnswerError) as refused:
+    with pytest.raises(RespError) as refused:
         refusing.ask_redis("redis", 6379, "p", [["SET", "a", "b"]])
     assert refused.value.code == "READONLY"
     away, _ = observer({"error": "time is over", "answers": []})

@@ -19,7 +19,7 @@ from holdfast.stores.postgres import budgets
         (recovery_budget.growth(15, 15, 20), 65),
         (recovery_budget.shrinking(30, 2, 15, 15), 105),
         (recovery_budget.delivered(), 180),
-        (budgets.machine_lost(20, 2), 33),
+        (budgets.node_lost(20, 2), 33),
     ],
     ids=lambda value: value.title if isinstance(value, recovery_budget.RecoveryBudget) else "",
 )

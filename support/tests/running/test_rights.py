@@ -16,10 +16,10 @@ from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.load import Rush
 from holdfast.faults.nodes import ClusterPowerOff, NodePowerOff
 from holdfast.faults.pods import PodDeleted, PodsEvicted
-from holdfast.faults.policies import PartsCutOff
+from holdfast.faults.policies import PolicyPartition
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
-from holdfast.faults.sizes import SizeSet
+from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.rbac import Permission
 from holdfast.profiles import Profile, load_profile
@@ -52,8 +52,8 @@ FAULTS: list[Fault] = [
     ProcessesFrozen([PLACE], [SERVER], 9),
     ProcessesKilled(PLACE, (SUPERVISOR, SERVER)),
     Released(SYSTEM, "django", {}, "version 2.0.0", 9),
-    SizeSet(SYSTEM, "django", 3),
-    PartsCutOff([PLACE], {}, [], {}, [], 9),
+    ReplicasSet(SYSTEM, "django", 3),
+    PolicyPartition([PLACE], {}, [], {}, [], 9),
     Rush(SYSTEM, MagicMock()),
     NodePowerOff(MagicMock(), "two", 9),
     ClusterPowerOff(MagicMock(), 9),

@@ -11,11 +11,11 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.crashes.sigkill import Sigkill
 from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.pods import BY_FORCE
-from holdfast.faults.processes import InOneContainer, Place, container_state
+from holdfast.faults.processes import ExecFault, Place, container_state
 from holdfast.faults.proof import seen
 from holdfast.faults.scripts import Processes
 from holdfast.kube.client import Cluster
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 
 @dataclass(slots=True)
-class ProcessesKilled(InOneContainer):
+class ProcessesKilled(ExecFault):
     """Kills processes in one container, or the whole container if no shell can reach them. The pod stays."""
 
     place: Place
@@ -76,7 +76,7 @@ class ProcessesKilled(InOneContainer):
 
 
 @dataclass(slots=True)
-class PodsKilled(LeavesNothing):
+class PodsKilled(NothingToRevert):
     """Kills every container of these pods at once, sidecars too, and then deletes the pods."""
 
     namespace: str

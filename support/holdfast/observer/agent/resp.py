@@ -83,7 +83,7 @@ def address_of(text: str, default_port: int) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-async def master_named_by(watchers: Sequence[str], first: int, name: str, password: str) -> tuple[str, int]:
+async def sentinel_master(watchers: Sequence[str], first: int, name: str, password: str) -> tuple[str, int]:
     """Asks the Sentinels for the master's address, from index `first` on. Raises OSError if none answers.
 
     `password` is the Sentinels' own; most have none.

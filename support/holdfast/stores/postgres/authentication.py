@@ -7,7 +7,7 @@ import re
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import QuestionFailed
 from holdfast.profiles import model
-from holdfast.stores.access import shut_out
+from holdfast.stores.access import access_denied
 
 FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
 MONITOR = "GRANT pg_monitor TO {user};"
@@ -33,7 +33,7 @@ def turned_away(name: str, who: str, account: model.Account, error: QuestionFail
     """The error to raise if a server has refused the account; None if it has failed for another reason."""
     fitting = (remedy for words, remedy in _REMEDIES.items() if re.search(words, error.error))
     remedy = MONITOR if error.sqlstate == FORBIDDEN else next(fitting, "")
-    return shut_out(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
+    return access_denied(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
 
 
 def filled(remedy: str, account: model.Account) -> str:

@@ -65,7 +65,7 @@ def lost_follower(wal_sender_timeout: float, loop_wait: float) -> RecoveryBudget
     return budget(LOST_REPLICA, ("wal_sender_timeout", wal_sender_timeout), ("loop_wait", loop_wait), ("decision", 1))
 
 
-def machine_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
+def node_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
     """The leader's machine loses its power or is cut off."""
     return budget(
         "machine of the leader lost",

@@ -13,7 +13,7 @@ from holdfast.faults.scripts import Processes
 from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
-from holdfast.stores.access import Access, shut_out
+from holdfast.stores.access import Access, access_denied
 from holdfast.stores.postgres import authentication, durability
 from holdfast.stores.postgres.manager import Manager
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
@@ -117,7 +117,7 @@ class Postgres(Store):
         try:
             one = sql.value(ip, "SELECT 1 AS one", within=within)
         except QuestionFailed as error:
-            self._demand_sign_in(ip, error)
+            self._demand_authentication(ip, error)
             return f"does not answer: {error.error}"
         self._access.proven |= self.entry.least == 1
         return "" if one == 1 else "answers nonsense"
@@ -128,7 +128,7 @@ class Postgres(Store):
         if self.entry.failover is None:
             return found
         view = self.view(deadline)
-        copied = [*asynchrony_in(view), *view.careless] if is_synchronous(view.settings) else []
+        copied = [*asynchrony_in(view), *view.unsafe_durability] if is_synchronous(view.settings) else []
         return [*found, *disputes_in(view), *gaps_in(view, self.entry.least - 1), *copied]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
@@ -139,7 +139,7 @@ class Postgres(Store):
     def leadership(self, deadline: Deadline) -> Leadership:
         """See Led. A copy is synchronous, and no write is confirmed before that one has it."""
         view = self.view(deadline)
-        gaps = [*gaps_in(view, self.entry.least - 1), *asynchrony_in(view), *view.careless]
+        gaps = [*gaps_in(view, self.entry.least - 1), *asynchrony_in(view), *view.unsafe_durability]
         leader = view.leader.pod if view.leader else None
         return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline)
 
@@ -152,7 +152,7 @@ class Postgres(Store):
             return self._losses(pods[0], [], replicated=False)
         view = self.view(deadline)
         if view.leader is None or view.leader.follows is None:
-            return [*asynchrony_in(view), *view.careless]
+            return [*asynchrony_in(view), *view.unsafe_durability]
         replicas = [member.pod for member in view.members if member.follows]
         return self._losses(view.leader.pod, replicas, asynchrony_in(view))
 
@@ -202,7 +202,7 @@ class Postgres(Store):
             replication=replication,
             settings=self.settings(),
             leader_label=self.roles[1],
-            careless=self._careless(address),
+            unsafe_durability=self._unsafe_durability(address),
             behind=behind,
         )
 
@@ -264,7 +264,7 @@ class Postgres(Store):
         noted = self.manager.synchronous()
         return ",".join(synchronous_in(replication())) if noted is None else noted
 
-    def _demand_sign_in(self, who: str, error: QuestionFailed) -> None:
+    def _demand_authentication(self, who: str, error: QuestionFailed) -> None:
         """A member that forgets the account after all have accepted it has come back without its data."""
         if not self._access.proven and (refused := authentication.turned_away(self.name, who, self._reader, error)):
             raise refused from error
@@ -288,7 +288,7 @@ class Postgres(Store):
         try:
             own = self.sql.ask(pod.ip, _OWN_VIEW, within=_ASK_S)[0]
         except QuestionFailed as error:
-            self._demand_sign_in(pod.name, error)
+            self._demand_authentication(pod.name, error)
             return Member(pod, label, None, "", names, error=f"does not answer: {error.error}")
         receiver, timeline = str(own["receiver"] or ""), int(own["timeline"] or 0)
         return Member(pod, label, bool(own["follows"]), receiver, names, timeline, unsaid)
@@ -300,10 +300,10 @@ class Postgres(Store):
             return []  # the view then shows a leader without followers
         if any(row["state"] is None for row in rows):
             seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
-            raise shut_out(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))
+            raise access_denied(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))
         return rows
 
-    def _careless(self, address: str) -> list[str]:
+    def _unsafe_durability(self, address: str) -> list[str]:
         try:
             settings = durability.read_settings(self.sql, address) if address else []
         except QuestionFailed as error:
@@ -334,7 +334,7 @@ class Postgres(Store):
                 "ALTER ROLE {user} IN DATABASE {database} RESET synchronous_commit; "
                 "or name a database without this setting (key `account.database`)."
             )
-            raise shut_out(self.name, seen, authentication.filled(remedy, self._reader))
+            raise access_denied(self.name, seen, authentication.filled(remedy, self._reader))
         return found
 
 

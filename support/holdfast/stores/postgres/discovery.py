@@ -44,7 +44,7 @@ def databases(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Foun
     yield from (found for one, found in claimed if one is None)
     managed = dict(claimed)
     for one, server in servers.items():
-        if one.only_copies(server) and (one not in managed or managed[one].section):
+        if one.is_replica_only(server) and (one not in managed or managed[one].section):
             yield Found("", one.name, "a PostgreSQL that only copies another one", {})
         else:
             yield managed.get(one) or _bare(one, server)

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
-from holdfast.faults.processes import InOneContainer, Place
+from holdfast.faults.base import NothingToRevert
+from holdfast.faults.processes import ExecFault, Place
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 
@@ -25,7 +25,7 @@ _FOLLOWS = "SELECT pg_is_in_recovery();\n"
 
 
 @dataclass(slots=True)
-class DatabaseDiverged(InOneContainer, LeavesNothing):
+class DatabaseDiverged(ExecFault, NothingToRevert):
     """Rows written to a member over its own socket, by nobody else's leave; rewinding that member removes them."""
 
     place: Place

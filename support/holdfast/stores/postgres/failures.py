@@ -7,7 +7,7 @@ from typing import cast
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.reachability import Way
-from holdfast.faults.policies import ConnectionKill, PartsCutOff
+from holdfast.faults.policies import ConnectionKill, PolicyPartition
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.fault_injection import injector
@@ -42,7 +42,7 @@ def cut_application_off(world: World, seconds: float) -> Failover:
     addresses = ", ".join(f"'{pod.ip}'" for pod in pods)
     query = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE host(client_addr) IN ({addresses})"  # noqa: S608 (addresses from the cluster)
     psql = ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]
-    fault = PartsCutOff(
+    fault = PolicyPartition(
         places=[application.place(pod) for pod in pods],
         who=_labels(application),
         ways=[Way(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
@@ -62,7 +62,7 @@ def _labels(workload: Workload) -> dict[str, str]:
     return dict(selector["matchLabels"])
 
 
-def go_own_way(world: World) -> Divergence:
+def diverge(world: World) -> Divergence:
     """When another member leads, the former leader gets rows of its own. Raises Broken when nobody takes over."""
     incident, database = Failover.of(world), postgres_of(world.installation)
     await_successor(incident)

@@ -76,7 +76,7 @@ KIND = Kind(
     },
     victims=[
         Victim("the watchdog of the leading database", troubles={"freezes": strike(failures.freeze_supervisor)}),
-        Victim("the former leader", {"stores something that no customer is told about": keep(failures.go_own_way)}),
+        Victim("the former leader", {"stores something that no customer is told about": keep(failures.diverge)}),
         Victim("the application", troubles={"is cut off from the database": strike(failures.cut_application_off)}),
     ],
     words={

@@ -66,7 +66,7 @@ class Divergence:
 
 
 @dataclass(frozen=True, slots=True)
-class Return:
+class RejoinState:
     """All members at one moment, and where rows of the former leader's own are found."""
 
     view: ClusterView
@@ -84,7 +84,7 @@ class Return:
         return f"{self.view}; rows of its own: {left or 'none'}"
 
 
-def look(world: World, deadline: Deadline) -> Return:
+def look(world: World, deadline: Deadline) -> RejoinState:
     """Everything anew."""
     divergence, system = world.things.get(Divergence), world.installation
     view = postgres_of(system).view(deadline)
@@ -94,18 +94,18 @@ def look(world: World, deadline: Deadline) -> Return:
             rows[member.name] = int(system.sql.value(member.pod.ip, count, [divergence.ledger]))
         except QuestionFailed:
             rows[member.name] = None
-    return Return(view, divergence.former, postgres_of(system).roles[2], rows)
+    return RejoinState(view, divergence.former, postgres_of(system).roles[2], rows)
 
 
-def follows_again(followers: int) -> ComplaintMatcher[Return]:
+def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
     """Matches when the former leader follows like the others, one of them synchronously, and its own rows are gone."""
     whole = agrees_on_one_leader(followers)
 
-    def complaints(seen: Return) -> list[str]:
+    def complaints(seen: RejoinState) -> list[str]:
         member = seen.member
         if member is None:
             return [f"{seen.former} is not there"]
-        found = _own_way(seen, member)
+        found = _divergence(seen, member)
         if member.label != seen.follower_label:
             found.append(f"{member.name} has the role {member.label or 'of nobody'} instead of {seen.follower_label}")
         found += [text for text in whole.complaints(seen.view) if text not in found]
@@ -117,7 +117,7 @@ def follows_again(followers: int) -> ComplaintMatcher[Return]:
     )
 
 
-def _own_way(seen: Return, member: Member) -> list[str]:
+def _divergence(seen: RejoinState, member: Member) -> list[str]:
     """The cause, when the former leader is up and cannot stream because its history is another one."""
     if member is seen.view.leader or not seen.rows.get(member.name) or member.receiver == "streaming":
         return []
@@ -125,10 +125,10 @@ def _own_way(seen: Return, member: Member) -> list[str]:
     return [f"former leader cannot rejoin: timelines diverged ({where})"]
 
 
-def has_no_rows_of_its_own() -> ComplaintMatcher[Return]:
+def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
     """Matches when no member has what only the former leader had stored. Raises Unknown when one did not answer."""
 
-    def complaints(seen: Return) -> list[str]:
+    def complaints(seen: RejoinState) -> list[str]:
         silent = [name for name, count in seen.rows.items() if count is None]
         found = [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
         if not found and (silent or not seen.rows):

@@ -22,7 +22,7 @@ _DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 
 
 
 @dataclass(frozen=True, slots=True)
-class Copies:
+class ReplicaVisibility:
     """On which followers a stored row is visible."""
 
     followers: Sequence[str]
@@ -42,17 +42,17 @@ def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> b
         return False
 
 
-def copies_of(system: Installation, query: str, *parameters: object) -> Copies:
+def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
     """Looks on every follower for a row that this query finds where it is."""
     pods = postgres_of(system).followers()
     found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
-    return Copies([pod.name for pod in pods], found)
+    return ReplicaVisibility([pod.name for pod in pods], found)
 
 
-def is_visible_on(number: int) -> ComplaintMatcher[Copies]:
+def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
     """Matches when exactly so many followers exist and all of them have the row."""
 
-    def complaints(copies: Copies) -> list[str]:
+    def complaints(copies: ReplicaVisibility) -> list[str]:
         return [] if len(copies.followers) == len(copies.have_it) == number else [str(copies)]
 
     return without_complaints(f"visible on {number} followers", complaints)

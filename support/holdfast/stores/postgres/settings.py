@@ -49,7 +49,7 @@ class FailoverSettings:
 
     def lost_node(self) -> RecoveryBudget:
         """The leader's machine is gone."""
-        return budgets.machine_lost(self.lease, self.loop_wait)
+        return budgets.node_lost(self.lease, self.loop_wait)
 
     def blame(self, limit: float) -> list[str]:
         """The setting that makes takeover slower than promised, or impossible, if there is one."""

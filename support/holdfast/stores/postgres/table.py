@@ -60,7 +60,7 @@ END $$
 """
 _OF_LEDGER = "WITH gone AS (DELETE FROM {table} WHERE ledger_id = %s RETURNING 1) SELECT count(*) FROM gone"
 # Six digits end the name of a ledger; what stands before them is its run. A day is as long as shops may be left.
-_OF_NOBODY = """
+_ORPHANED = """
 WITH gone AS (
     DELETE FROM {table}
     WHERE at < now() - interval '1 day' OR regexp_replace(ledger_id, '-[0-9a-f]{{6}}$', '') = ANY(%s)
@@ -121,7 +121,7 @@ class OwnTable:
 
     def forget_left_overs(self, dead: Collection[str]) -> int:
         """Removes rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
-        return self._ask(_OF_NOBODY, sorted(dead))
+        return self._ask(_ORPHANED, sorted(dead))
 
     @property
     def _unpublished(self) -> str:

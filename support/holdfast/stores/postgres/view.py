@@ -44,7 +44,7 @@ class ClusterView:
     replication: Sequence[Row]  # the leader's list of its followers
     settings: Mapping[str, Any] = field(default_factory=dict)
     leader_label: str = "master"
-    careless: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
+    unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
     behind: Sequence[str] = ()  # every address behind the Service for writes
 
     @property
@@ -79,7 +79,7 @@ def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
     """
 
     def complaints(view: ClusterView) -> list[str]:
-        return [*disputes_in(view), *gaps_in(view, followers), *asynchrony_in(view), *view.careless]
+        return [*disputes_in(view), *gaps_in(view, followers), *asynchrony_in(view), *view.unsafe_durability]
 
     return without_complaints(
         f"one leader named by every source, {followers} streaming followers on its timeline, one of them synchronous",

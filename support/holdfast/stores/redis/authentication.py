@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
-from holdfast.observer.observer import RedisAnswerError
-from holdfast.stores.access import shut_out
+from holdfast.observer.observer import RespError
+from holdfast.stores.access import access_denied
 
 PLAIN = "The suite speaks no TLS to Redis: open a plain port beside `tls-port`, and name it in the profile."
 _USER = "The suite signs in as the ACL user `default`, which must be on."
@@ -34,11 +34,11 @@ _REFUSALS = {
 }
 
 
-def demand(name: str, who: str, keys: str, error: RedisAnswerError, *, proven: bool) -> None:
+def demand(name: str, who: str, keys: str, error: RespError, *, proven: bool) -> None:
     """AccessDenied: if an error says that the suite may not ask. `keys`: what stands before its keys in the profile.
 
     `proven`: all have let it in before, so that a server which refuses now has come back with other settings.
     """
     for words, (meaning, remedy) in _REFUSALS.items():
         if not proven and re.match(words, str(error)):
-            raise shut_out(name, f"{who} {meaning} ({error})", remedy.format(keys=keys)) from error
+            raise access_denied(name, f"{who} {meaning} ({error})", remedy.format(keys=keys)) from error

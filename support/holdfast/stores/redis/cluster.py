@@ -11,16 +11,16 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
-from holdfast.kube.workloads import mounts_nothing_lasting
+from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.observer import recovery_budget
-from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores.access import Access
 from holdfast.stores.redis import authentication
-from holdfast.stores.redis.faults import ClientsHeld
+from holdfast.stores.redis.faults import ClientsPaused
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.view import (
     CacheView,
@@ -50,13 +50,13 @@ class _Answering(Workload):
         where = (ip, port or self.entry.port)
         try:
             asked = self.system.observer.ask_redis(*where, self.password, [["PING"]], within=within)
-        except (ObserverError, RedisAnswerError) as error:
+        except (ObserverError, RespError) as error:
             return self.why_silent(ip, ip, error)
         return "" if str(asked[0]).upper() in ("PONG", "TRUE") else f"answers {asked[0]!r}"
 
-    def why_silent(self, who: str, ip: str, error: ObserverError | RedisAnswerError) -> str:
+    def why_silent(self, who: str, ip: str, error: ObserverError | RespError) -> str:
         """A server's failure in words. AccessDenied: if it refuses the suite, and an error of the observer itself."""
-        if isinstance(error, RedisAnswerError):
+        if isinstance(error, RespError):
             authentication.demand(self.name, who, self.keys, error, proven=self.access.proven)
         elif not str(error).startswith(f"{ip}: "):
             raise error
@@ -132,12 +132,12 @@ class Redis(_Answering, Store):
     def ask_server(
         self, pod: Pod, *commands: Sequence[str], within: float = _ASK_S, node: str | None = None
     ) -> list[Any]:
-        """Commands to one server on one connection. ObserverError: no answer; RedisAnswerError: refused."""
+        """Commands to one server on one connection. ObserverError: no answer; RespError: refused."""
         words = [list(command) for command in commands]
         return self.system.observer.ask_redis(pod.ip, self.entry.port, self.password, words, within=within, node=node)
 
-    def ask_watcher(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
-        """Commands to one watcher on one connection. ObserverError: no answer; RedisAnswerError: refused."""
+    def ask_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
+        """Commands to one watcher on one connection. ObserverError: no answer; RespError: refused."""
         words, password = [list(command) for command in commands], self.sentinels.password
         return self.system.observer.ask_redis(pod.ip, self.sentinel.port, password, words, within=_ASK_S)
 
@@ -180,7 +180,7 @@ class Redis(_Answering, Store):
         for pod in pods:
             try:
                 found += [f"{pod.name} {risk}"] if (risk := self._risk(pod)) else []
-            except (ObserverError, RedisAnswerError) as error:
+            except (ObserverError, RespError) as error:
                 self.access.judge([pod], {pod.name: self.why_silent(pod.name, pod.ip, error)})
                 raise
         return found
@@ -189,12 +189,12 @@ class Redis(_Answering, Store):
         facts = facts_of(self.ask_server(pod, ["INFO", "persistence"])[0])
         if facts.get("aof_enabled") == "1":
             body = self.system.cluster.get("pods", pod.name, self.system.namespace)
-            if mounts_nothing_lasting(body, self.entry.container):
+            if mounts_only_ephemeral(body, self.entry.container):
                 return "has its append-only file on no persistent volume: a new pod comes back empty"
             return "" if facts.get("aof_last_write_status", "ok") == "ok" else "cannot write its append-only file"
         try:
             save = _pairs(self.ask_server(pod, ["CONFIG", "GET", "save"])[0]).get("save")
-        except RedisAnswerError:  # CONFIG is renamed or forbidden, and would only choose the words
+        except RespError:  # CONFIG is renamed or forbidden, and would only choose the words
             return "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
         if save:
             return f"has snapshots only (save {save}, appendonly no): a crash loses every write since the last one"
@@ -204,7 +204,7 @@ class Redis(_Answering, Store):
         """See Workload. Servers that nothing in their containers can stop are told to let everybody wait."""
         if not any(unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods):
             return super().frozen(pods, seconds)
-        return ClientsHeld([self.place(pod) for pod in pods], seconds, self._tell)
+        return ClientsPaused([self.place(pod) for pod in pods], seconds, self._tell)
 
     def _tell(self, name: str, words: Sequence[str]) -> None:
         pod = next(one for one in self.pods() if one.name == name)
@@ -234,13 +234,13 @@ class Redis(_Answering, Store):
         pods = self.sentinels.ready_pods()
         if not pods:
             raise Unknown("no watcher is ready to tell its settings")
-        facts = _pairs(self.ask_watcher(pods[0], ["SENTINEL", "MASTER", self.sentinel.master])[0])
+        facts = _pairs(self.ask_sentinel(pods[0], ["SENTINEL", "MASTER", self.sentinel.master])[0])
         return float(facts["down-after-milliseconds"]) / 1000  # the setting is in milliseconds
 
     def _server(self, pod: Pod) -> Server:
         try:
             facts = facts_of(self.ask_server(pod, ["INFO", "replication"])[0])
-        except (ObserverError, RedisAnswerError) as error:
+        except (ObserverError, RespError) as error:
             return Server(pod, "", (), "", self.why_silent(pod.name, pod.ip, error))
         followers = [value for key, value in facts.items() if key.startswith("slave") and key[5:].isdigit()]
         return Server(pod, facts.get("role", ""), followers, facts.get("master_link_status", ""))
@@ -252,9 +252,9 @@ class Redis(_Answering, Store):
         name = self.sentinel.master
         asked = (["SENTINEL", "MASTER", name], ["INFO", "sentinel"], ["SENTINEL", "CONFIG", "GET", "resolve-hostnames"])
         try:
-            master, info, resolve = self.ask_watcher(pod, *asked)
+            master, info, resolve = self.ask_sentinel(pod, *asked)
             quorum_ok = self._quorum_ok(pod)
-        except (ObserverError, RedisAnswerError) as error:
+        except (ObserverError, RespError) as error:
             return SentinelView(pod, "", 0, 0, 0, False, False, "", self.sentinels.why_silent(pod.name, pod.ip, error))
         facts, own, names = _pairs(master), facts_of(info), _pairs(resolve)
         return SentinelView(
@@ -272,8 +272,8 @@ class Redis(_Answering, Store):
 
     def _quorum_ok(self, pod: Pod) -> bool:
         try:
-            return str(self.ask_watcher(pod, ["SENTINEL", "CKQUORUM", self.sentinel.master])[0]).startswith("OK")
-        except RedisAnswerError as error:
+            return str(self.ask_sentinel(pod, ["SENTINEL", "CKQUORUM", self.sentinel.master])[0]).startswith("OK")
+        except RespError as error:
             if error.code == "NOPERM":
                 raise
             return False  # the watcher answers this question with an error when it has no quorum

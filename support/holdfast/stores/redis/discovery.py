@@ -28,12 +28,12 @@ _EVICTS = re.compile(r"maxmemory-policy\s+(allkeys|volatile)-")
 
 def is_redis(one: Workload) -> bool:
     """Whether a workload is a Redis, or watches one."""
-    return bool(_server_of(one) or _watcher_of(one))
+    return bool(_server_of(one) or _sentinel_of(one))
 
 
 def caches(workloads: Sequence[Workload]) -> Iterator[Found]:
     """Each Redis there. Sentinels belong to the one with which they share a pod, or else most labels."""
-    sentinels = {one: found for one in workloads if (found := _watcher_of(one))}
+    sentinels = {one: found for one in workloads if (found := _sentinel_of(one))}
     servers = {one: found for one in workloads if (found := _server_of(one))}
     for one, server in list(servers.items()):
         if why := _why_not(one, server):
@@ -53,7 +53,7 @@ def _server_of(one: Workload) -> Json | None:
     return one.server(_PORT, _SERVERS, other=_SENTINEL_PORT)
 
 
-def _watcher_of(one: Workload) -> Json | None:
+def _sentinel_of(one: Workload) -> Json | None:
     return one.server(_SENTINEL_PORT, _SENTINELS, other=_PORT)
 
 
@@ -61,7 +61,7 @@ def _why_not(one: Workload, server: Json) -> str:
     """Why nothing is promised of a Redis; empty when something is."""
     if _CLUSTER_PORT in [port["containerPort"] for port in server.get("ports", [])]:
         return "a Redis in cluster mode"
-    return "a Redis that only copies another one" if one.only_copies(server) else ""
+    return "a Redis that only copies another one" if one.is_replica_only(server) else ""
 
 
 def _nearest(sentinel: Workload, servers: Iterable[Workload]) -> Workload:
@@ -125,7 +125,7 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
     watching |= {"master": master} if master not in ("", usual["master"].default) else {}
     watching |= {"quorum": int(quorum)} if quorum not in ("", str(usual["quorum"].default)) else {}
     entry = {**_entry(one, server), "sentinel": watching}
-    risks = [*_risks(one, server), *_risks_of_watching(sentinel, int(quorum or 0))]
+    risks = [*_risks(one, server), *_quorum_risks(sentinel, int(quorum or 0))]
     if silent_ms and int(silent_ms) >= _TAKEOVER_S * 1000:
         risks.append(f"a silent master is missed after {int(silent_ms) // 1000} s only (RD-102, RD-103)")
     unseen = [
@@ -139,7 +139,7 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
     return Found("redis", one.name, what, entry, risks, unseen, comments)
 
 
-def _risks_of_watching(sentinel: Workload, quorum: int) -> Iterator[str]:
+def _quorum_risks(sentinel: Workload, quorum: int) -> Iterator[str]:
     """Whether enough Sentinels are there to agree on another master, also when one of them or a machine is lost."""
     needed = max(quorum, sentinel.size // 2 + 1)  # the quorum finds the master away, most of them choose another one
     if needed > sentinel.size:

@@ -9,7 +9,7 @@ from typing import Protocol
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
-from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.comparison import Compared
 from holdfast.scenario.fault_injection import injector
@@ -34,7 +34,7 @@ class Value:
     key: str = ""  # under which the Redis has it; empty: some key that has the name in it
 
 
-class Keeper(Protocol):
+class ValueClient(Protocol):
     """How a value gets in, and how it is shown to whoever left it there."""
 
     @property
@@ -56,7 +56,7 @@ class Keeper(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class DirectKeeper:
+class DirectValueClient:
     """Without a system the value is written to the Redis itself, and read from its master."""
 
     word: str = "value"
@@ -81,7 +81,7 @@ class DirectKeeper:
 class KeptValue:
     """A value that was stored for so many seconds, at some moment between `before` and `after`."""
 
-    keeper: Keeper
+    keeper: ValueClient
     value: Value
     seconds: float
     before: float  # on the suite's clock
@@ -154,7 +154,7 @@ class ServerLosses:
 def keep_value(world: World) -> KeptValue:
     """Writes a value to the master and waits until every server has it. Raises Broken when that does not come."""
     name = f"hf:kept:{secrets.token_hex(4)}"  # eight digits: no two scenarios meet
-    return store_everywhere(world, DirectKeeper(), Value(name, f"kept {name}", name), _LOSSES_S)
+    return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
 
 
 def kept_value(world: World) -> Compared:
@@ -162,7 +162,7 @@ def kept_value(world: World) -> Compared:
     return Compared("value", show_the_value().complaints(world.things.get(ServerLosses)))
 
 
-def store_everywhere(world: World, keeper: Keeper, value: Value, seconds: float) -> KeptValue:
+def store_everywhere(world: World, keeper: ValueClient, value: Value, seconds: float) -> KeptValue:
     """Stores a value and waits until every server has it. Raises Broken when that does not come."""
     system, before = world.installation, SYSTEM_CLOCK.now()
     keeper.put(world, value, int(seconds))
@@ -241,14 +241,14 @@ def _on_servers(system: Installation, kept: KeptValue) -> list[ValueReading]:
     return [_on_server(system, kept.keeper, pod, kept.value) for pod in pods]
 
 
-def _on_server(system: Installation, keeper: Keeper, pod: Pod, value: Value) -> ValueReading:
+def _on_server(system: Installation, keeper: ValueClient, pod: Pod, value: Value) -> ValueReading:
     before = SYSTEM_CLOCK.now()
     try:
         keys = [value.key] if value.key else redis_of(system).keys_of(pod, f"*{value.name}*")
         if not keys:
             return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now())
         text, left = redis_of(system).ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
-    except (ObserverError, RedisAnswerError) as error:
+    except (ObserverError, RespError) as error:
         return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now(), f"does not answer: {error}")
     content = None if text is None else keeper.plain(str(text))
     # The answer comes in milliseconds.
@@ -336,7 +336,7 @@ def find_on_master(system: Installation, value: Value) -> ValuePlace:
     pod, name = _master(view), view.watchers[0].master
     try:
         by_name, by_address = redis_of(system).process_at(name), redis_of(system).process_at(pod.ip)
-    except (ObserverError, RedisAnswerError) as error:
+    except (ObserverError, RespError) as error:
         raise Unknown(f"the master {name} could not be asked: {error}") from error
     return ValuePlace(pod.name, name, by_name == by_address, bool(redis_of(system).keys_of(pod, f"*{value.name}*")))
 

@@ -22,7 +22,7 @@ from holdfast.scenario.traffic import CACHE as COPIED
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, demand_writes
 from holdfast.stores.redis.cluster import redis_of
-from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, blind_watchers
+from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
 
 _SWITCHED = "+switch-master"
@@ -53,7 +53,7 @@ class MasterFailover(Failover):
             if len(names) == 1 and names != {self.name}:
                 return []
             named = f"the watchers name {' and '.join(sorted(names)) or 'nobody'}"
-            return [*blind_watchers(seen), *alone(seen), *self.blame(limit or math.inf), named]
+            return [*sentinels_without_replicas(seen), *alone(seen), *self.blame(limit or math.inf), named]
 
         matcher = without_complaints("another master named by all watchers", complaints)
         within = self.promotion_time(limit)

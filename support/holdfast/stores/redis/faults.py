@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.processes import Place, container_state
 from holdfast.faults.proof import FaultFailed, seen
@@ -21,7 +21,7 @@ Tell = Callable[[str, Sequence[str]], None]  # pod, command; raises ObserverErro
 
 
 @dataclass(slots=True)
-class CacheEmptied(LeavesNothing):
+class CacheFlushed(NothingToRevert):
     """A Redis forgets everything at once, as if it had come back without its data."""
 
     namespace: str
@@ -60,7 +60,7 @@ class CacheEmptied(LeavesNothing):
 
 
 @dataclass(slots=True)
-class ClientsHeld:
+class ClientsPaused:
     """Redis answers nobody for `seconds`, its watchers neither; then it goes on by itself."""
 
     places: Sequence[Place]

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.observer.observer import RedisAnswerError
+from holdfast.observer.observer import RespError
 from holdfast.stores.redis.cluster import Redis, facts_of
 
 _KEY = "hf:room"
@@ -45,7 +45,7 @@ def read_memory(redis: Redis) -> list[Memory]:
     refused = ""
     try:
         redis.ask_server(master.pod, ["SET", _KEY, "x", "EX", str(_LIVES_S)], ["GET", _KEY])
-    except RedisAnswerError as error:
+    except RespError as error:
         refused = str(error)
     for pod in redis.ready_pods():
         told = redis.ask_server(pod, ["INFO", "stats"], ["INFO", "memory"])

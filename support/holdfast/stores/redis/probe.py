@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.resp import Redis, Refused, master_named_by
+from holdfast.observer.agent.resp import Redis, Refused, sentinel_master
 from holdfast.observer.agent.result import Result
 
 
@@ -25,7 +25,7 @@ class CacheProbe(LedgerProbe):
         end = asyncio.get_running_loop().time() + self.within
         try:
             async with asyncio.timeout_at(end):
-                host, port = await master_named_by(self._watchers, seq, self._master, self._watcher_password)
+                host, port = await sentinel_master(self._watchers, seq, self._master, self._watcher_password)
                 connection = await Redis.connect(host, port, self._password)
         except (OSError, EOFError, TimeoutError, Refused) as error:
             return Result("fail", f"not connected: {str(error) or 'time is over'}")

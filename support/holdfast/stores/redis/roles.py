@@ -12,14 +12,14 @@ from hamcrest import equal_to
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.kube import ApiError
-from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import facts_of, redis_of
-from holdfast.stores.redis.switchover import CacheMasterMove
+from holdfast.stores.redis.switchover import SentinelFailover
 from holdfast.stores.redis.view import CacheView
 
 _RATE = 5.0  # looks per second, as promised
@@ -32,7 +32,7 @@ _SEEN_SHARE = 0.8  # of the planned looks must have been made, or they were not 
 
 
 @dataclass(frozen=True, slots=True)
-class Answered:
+class RoleReply:
     """What one server said of itself."""
 
     role: str  # empty: it did not answer
@@ -45,7 +45,7 @@ class Sample:
     """All servers at one moment."""
 
     at: float  # on the suite's clock
-    servers: Mapping[str, Answered]
+    servers: Mapping[str, RoleReply]
 
     @property
     def masters(self) -> list[str]:
@@ -77,7 +77,7 @@ class RoleWatch:
 
     def _look_on(self, node: str) -> None:
         begin, number = SYSTEM_CLOCK.now(), 0
-        pending: list[tuple[float, dict[str, Future[Answered]]]] = []
+        pending: list[tuple[float, dict[str, Future[RoleReply]]]] = []
         while not self._stop.is_set():
             SYSTEM_CLOCK.sleep(max(0.0, begin + number / _RATE - SYSTEM_CLOCK.now()))
             number += 1
@@ -90,13 +90,13 @@ class RoleWatch:
             pending.append((SYSTEM_CLOCK.now(), asked))
         self.samples = [Sample(at, {name: one.result() for name, one in asked.items()}) for at, asked in pending]
 
-    def _ask(self, pod: Pod, node: str) -> Answered:
+    def _ask(self, pod: Pod, node: str) -> RoleReply:
         try:
             role, info = redis_of(self.system).ask_server(pod, ["ROLE"], ["INFO", "server"], within=_ASK_S, node=node)
-        except (ObserverError, RedisAnswerError):
-            return Answered("")
+        except (ObserverError, RespError):
+            return RoleReply("")
         facts = facts_of(info)
-        return Answered(str(role[0]), facts.get("run_id", ""), float(facts.get("uptime_in_seconds", 0)))
+        return RoleReply(str(role[0]), facts.get("run_id", ""), float(facts.get("uptime_in_seconds", 0)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,7 +140,7 @@ def _move_away_from_first(world: World) -> None:
     if view.master.pod.name == first:
         cache, watcher = redis_of(system), view.watchers[0].pod
         place, name = cache.sentinels.place(watcher), cache.sentinel.master
-        injector(world).once(CacheMasterMove(place, name, lambda words: cache.ask_watcher(watcher, words)[0]), [])
+        injector(world).once(SentinelFailover(place, name, lambda words: cache.ask_sentinel(watcher, words)[0]), [])
         redis_of(world.installation).await_rejoin(world, world.suite.limits.rejoin)
 
 

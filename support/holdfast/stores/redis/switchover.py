@@ -9,23 +9,23 @@ from typing import Any
 from hamcrest import equal_to, not_
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
-from holdfast.observer.observer import RedisAnswerError
+from holdfast.observer.observer import RespError
 
 _SUITABLE_S = 45.0  # seconds; a watcher asks a follower how it is every 10 s, and after a restart some answers are old
 
 
 @dataclass(slots=True)
-class CacheMasterMove(LeavesNothing):
+class SentinelFailover(NothingToRevert):
     """The watcher in `place` is asked to give the master's role to another cache server."""
 
     place: Place
     master: str  # the name that watchers know it by
-    ask: Callable[[Sequence[str]], Any]  # a command to this watcher; raises RedisAnswerError when it refuses
+    ask: Callable[[Sequence[str]], Any]  # a command to this watcher; raises RespError when it refuses
     kind: str = field(default="cache-master-move", init=False)
     seconds: float = field(default=0.0, init=False)
     why: str = field(default="every server may be master", init=False)
@@ -61,7 +61,7 @@ class CacheMasterMove(LeavesNothing):
         del cluster
         try:
             self.ask(["SENTINEL", "FAILOVER", self.master])
-        except RedisAnswerError as refused:
+        except RespError as refused:
             raise FaultFailed(f"the watcher refused to move the master: {refused}") from refused
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:

@@ -92,7 +92,7 @@ def disputes_in(view: CacheView) -> list[str]:
 def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
     """What is missing for another server to take over: a follower, a watcher, or what one knows of the others."""
     found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} watchers instead of {watchers}"]
-    found += [*blind_watchers(view.watchers), *alone(view.watchers)]
+    found += [*sentinels_without_replicas(view.watchers), *alone(view.watchers)]
     for watcher in view.watchers:
         name = watcher.pod.name
         if watcher.error:
@@ -126,7 +126,7 @@ def alone(watchers: Sequence[SentinelView]) -> list[str]:
     ]
 
 
-def blind_watchers(watchers: Sequence[SentinelView]) -> list[str]:
+def sentinels_without_replicas(watchers: Sequence[SentinelView]) -> list[str]:
     """Watchers that know no follower could replace nobody; and why they do not, if their settings tell it."""
     blind = [watcher for watcher in watchers if _is_blind(watcher)]
     unresolved = any(watcher.resolves_names == "no" for watcher in blind)

@@ -11,7 +11,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import QuestionFailed
-from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
@@ -89,7 +89,7 @@ def look_up(world: World) -> Health:
     for part, check in CHECKS.items():
         try:
             wrong[part] = check(system)
-        except (Broken, ObserverError, QuestionFailed, RedisAnswerError) as error:
+        except (Broken, ObserverError, QuestionFailed, RespError) as error:
             wrong[part] = [" ".join(str(error).split())]
     attach_table(
         "Does the platform work?",

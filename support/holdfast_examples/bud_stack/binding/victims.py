@@ -11,7 +11,7 @@ from holdfast.scenario.victim import REMOVED, Trouble, Victim
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.lock import LockHeld
-from holdfast.stores.redis.faults import CacheEmptied
+from holdfast.stores.redis.faults import CacheFlushed
 from holdfast.workloads import replacement
 from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, BudStack, platform_of
 from holdfast_examples.bud_stack.binding.work import progress, troubles
@@ -35,7 +35,7 @@ def _empty(world: World) -> None:
     cache = world.installation.cache
     (pod,) = cache.ready_pods()
     injector(world).end(
-        let_happen(world, CacheEmptied(cache.system.namespace, pod.name, partial(cache.ask_server, pod)))
+        let_happen(world, CacheFlushed(cache.system.namespace, pod.name, partial(cache.ask_server, pod)))
     )
 
 

@@ -179,7 +179,7 @@ CASES: dict[str, Callable[[], Case]] = {
         ),
     ),
     "known": lambda: Case(
-        request_logs.know_every_question(),
+        request_logs.logged_every_request(),
         request_logs.RequestLogs(frozenset("a"), {"application": {"d1": frozenset("a"), "d2": frozenset()}}),
         (request_logs.RequestLogs(frozenset("ab"), {"application": {"d1": frozenset("a")}}), "1 of 2 requests"),
         (request_logs.RequestLogs(frozenset("a"), {"application": {}}), "not in the log of the application"),
@@ -204,7 +204,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (request_logs.CustomerRequests([]), "no request was sent"),
     ),
     "unknown": lambda: Case(
-        request_logs.know_no_question(),
+        request_logs.logged_no_request(),
         request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset()}}),
         (request_logs.RequestLogs(frozenset("a"), {"front": {"n1": frozenset("a")}}), "front has logged the request"),
     ),
@@ -222,9 +222,9 @@ CASES: dict[str, Callable[[], Case]] = {
     ),
     "copies": lambda: Case(
         replication_at_rest.is_visible_on(2),
-        replication_at_rest.Copies(["a", "b"], ["a", "b"]),
-        (replication_at_rest.Copies(["a", "b"], ["a"]), "visible on 1 of 2"),
-        (replication_at_rest.Copies(["a"], ["a"]), "visible on 1 of 1"),
+        replication_at_rest.ReplicaVisibility(["a", "b"], ["a", "b"]),
+        (replication_at_rest.ReplicaVisibility(["a", "b"], ["a"]), "visible on 1 of 2"),
+        (replication_at_rest.ReplicaVisibility(["a"], ["a"]), "visible on 1 of 1"),
     ),
     "read-only followers": lambda: Case(
         replication_at_rest.are_refused_as_read_only(),
@@ -277,10 +277,10 @@ CASES: dict[str, Callable[[], Case]] = {
     ),
     "taken out": lambda: Case(
         served.never_taken_out(),
-        served.TakenOut([], 3),
-        (served.TakenOut(["a", "b", "c"], 3), "all instances taken out of service because the cache was away"),
-        (served.TakenOut(["a"], 3), "1 of 3 instances"),
-        (served.TakenOut([], 0), "no instance in service"),
+        served.OutOfService([], 3),
+        (served.OutOfService(["a", "b", "c"], 3), "all instances taken out of service because the cache was away"),
+        (served.OutOfService(["a"], 3), "1 of 3 instances"),
+        (served.OutOfService([], 0), "no instance in service"),
     ),
 }
 

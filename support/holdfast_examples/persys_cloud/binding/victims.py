@@ -18,7 +18,7 @@ from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
-from holdfast.faults.sizes import InstanceAdded
+from holdfast.faults.sizes import ScaledUp
 from holdfast.kube import Cluster
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.incident import Incident, let_happen
@@ -155,7 +155,7 @@ def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
 
 def _add_server(world: World) -> None:
     cloud = cloud_of(world)
-    _strike(world, fault := InstanceAdded(cloud.namespace, cloud.profile.entry(AGENT).name, _LONGEST_S), [])
+    _strike(world, fault := ScaledUp(cloud.namespace, cloud.profile.entry(AGENT).name, _LONGEST_S), [])
     cloud.server = fault.added
 
 

@@ -19,7 +19,7 @@ from holdfast.scenario.comparison import Compared, differences
 from holdfast.scenario.refusals import Asked, Reason
 from holdfast.scenario.world import World
 from holdfast.web import request_ids
-from holdfast.web.request_logs import know_no_question, read_request_logs
+from holdfast.web.request_logs import logged_no_request, read_request_logs
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
@@ -207,7 +207,7 @@ def demand_side(world: World, side: str) -> None:
     if side == MONOLITH:
         reason = "Requests reached the listings service although the roll-out does not allow it"
         look = partial(read_request_logs, system, seen, [LISTINGS])
-        throughout(lambda _: look(), know_no_question(), _UNSEEN_S, reason, every=1.0)
+        throughout(lambda _: look(), logged_no_request(), _UNSEEN_S, reason, every=1.0)
     expect(seen, are_served_by(side), f"Not everybody was served by the {side}")
     if side == LISTINGS:
         request_ids.demand_logged(world, LISTINGS)

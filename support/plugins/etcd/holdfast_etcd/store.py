@@ -17,7 +17,7 @@ from holdfast.profiles.values import Name
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.access import Access, shut_out
+from holdfast.stores.access import Access, access_denied
 from holdfast.stores.store import Leadership, Store
 from holdfast.stores.switchover import Switchover
 
@@ -138,7 +138,7 @@ class Etcd(Store):
         url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
         came = self.system.observer.ask_http(url, method="POST", json=body, within=_ASK_S)
         if any(words in came.text for words in _REFUSALS) and came.status != 200:
-            raise shut_out(self.name, f"{pod.name} answers {came.text.strip()}", _PLAIN)
+            raise access_denied(self.name, f"{pod.name} answers {came.text.strip()}", _PLAIN)
         if came.status != 200:
             raise Silent(f"{pod.name} does not answer: {came.error or came.text.strip()}")
         return came.json()

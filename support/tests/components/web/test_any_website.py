@@ -29,7 +29,7 @@ from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import World
 from holdfast.web import generic_system, ingress_nodes
-from holdfast.web.causes import why_turned_away
+from holdfast.web.causes import causes_of_errors
 from holdfast.web.visitors import wrong_with
 from holdfast.workloads import hung_instance, replacement, rollout
 from support.tests.controls.control import fake
@@ -125,7 +125,7 @@ def world_of(tmp_path: Path, home: Home, text: str) -> World:
         limits=Limits(at_rest=0.3),
         observer=lambda: notes,
         faults=lambda: fake(runner=runner),
-        demand_life=lambda: None,
+        check_lease=lambda: None,
     )
     made = World(suite, "notes", "notes")
     made.installation = installation_for(made)
@@ -288,37 +288,37 @@ CUT = ["no answer: the line was cut"]
 
 def test_a_release_that_ends_all_instances_at_once_is_the_cause(world: World, home: Home) -> None:
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"type": "Recreate"}
-    assert "Recreate" not in why_turned_away(world, CUT)[0]
+    assert "Recreate" not in causes_of_errors(world, CUT)[0]
     world.things.put(rollout.Release(world.installation, NOTHING, 0.0, [], 2, "", "server"))
-    assert why_turned_away(world, CUT) == ["all old pods are terminated before a new one starts (strategy Recreate)"]
+    assert causes_of_errors(world, CUT) == ["all old pods are terminated before a new one starts (strategy Recreate)"]
 
 
 def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headless(world: World, home: Home) -> None:
     (name, *_) = world.installation.addresses.in_front_of("server")
     spec = home.objects["services", SPACE, name]["spec"]
     spec["publishNotReadyAddresses"] = True
-    assert f"{name} leads to pods that are not ready" in why_turned_away(world, CUT)[0]
-    assert why_turned_away(world, ["status 500: a defect"]) == [], "whoever has answered was ready"
+    assert f"{name} leads to pods that are not ready" in causes_of_errors(world, CUT)[0]
+    assert causes_of_errors(world, ["status 500: a defect"]) == [], "whoever has answered was ready"
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
-    assert why_turned_away(world, CUT)[1:] == ["there is only one replica of the front"]
+    assert causes_of_errors(world, CUT)[1:] == ["there is only one replica of the front"]
     world.subject = ""  # a system of which more is known than its website
-    assert len(why_turned_away(world, ['{"error": "shop_unavailable"}'])) == 1
+    assert len(causes_of_errors(world, ['{"error": "shop_unavailable"}'])) == 1
     spec["clusterIP"] = "None"
-    assert why_turned_away(world, CUT) == []
+    assert causes_of_errors(world, CUT) == []
 
 
 def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Home) -> None:
-    assert why_turned_away(world, ["no answer: time is over"]) == []
-    assert "cut off while a pod terminated" in why_turned_away(world, CUT)[0]
+    assert causes_of_errors(world, ["no answer: time is over"]) == []
+    assert "cut off while a pod terminated" in causes_of_errors(world, CUT)[0]
     template = home.objects["deployments", SPACE, "notes"]["spec"]["template"]
     del template["spec"]["containers"][1]["readinessProbe"]
-    assert why_turned_away(world, CUT) == [
+    assert causes_of_errors(world, CUT) == [
         "pods receive requests although they do not answer: no readiness probe of the server"
     ]
     home.objects["deployments", SPACE, "front"]["spec"]["replicas"] = 1
-    assert why_turned_away(world, CUT) == ["there is only one replica of the front"]
+    assert causes_of_errors(world, CUT) == ["there is only one replica of the front"]
     world.subject = ""
-    assert why_turned_away(world, CUT) == []
+    assert causes_of_errors(world, CUT) == []
 
 
 @pytest.mark.parametrize(

@@ -22,7 +22,7 @@ from holdfast.observer.agent.server import Server
 from holdfast.observer.observer import Observer
 from holdfast.scenario import traffic
 from holdfast.scenario.world import World
-from holdfast.web.causes import why_turned_away
+from holdfast.web.causes import causes_of_errors
 from holdfast.workloads import fault_window, rollout
 from support.tests.components.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
 from support.tests.controls.customers import attempts, customers
@@ -187,4 +187,4 @@ def test_the_strategy_of_every_workload_of_the_website_is_a_cause(tmp_path: Path
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": 2}}
     made = world_of(tmp_path, home, PROFILE)
     made.things.put(rollout.Release(made.installation, NOTHING, 0.0, [], 2, "", "front"))
-    assert "maxUnavailable: 2" in why_turned_away(made, CUT)[0]
+    assert "maxUnavailable: 2" in causes_of_errors(made, CUT)[0]

@@ -13,7 +13,7 @@ from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer, IngressClient
 from holdfast.kube import NotFound
 from holdfast.observer.attempts import Attempt
-from holdfast.observer.observer import ObserverError, RedisAnswerError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.traffic import begin
@@ -174,7 +174,7 @@ def _stored(system: JewelryShop, cookie: str) -> tuple[str, str]:
     try:
         keys = system.cache.keys_of(view.master.pod, f"*{cookie}*")
         values = system.cache.ask_server(view.master.pod, *(["GET", key] for key in keys))
-    except (ObserverError, RedisAnswerError) as error:
+    except (ObserverError, RespError) as error:
         raise Unknown(f"the stored sign-in cannot be read: {error}") from error
     return (keys[0], str(values[0])) if len(keys) == 1 else ("", f"{len(keys)} stored sign-ins")
 
@@ -187,7 +187,7 @@ def cache_causes(system: JewelryShop) -> list[str]:
     pods = [pod for part in _FOLLOWING for pod in system.parts.pods(part) if not pod.leaving]
     try:
         clients = str(system.cache.ask_server(view.master.pod, ["CLIENT", "LIST"])[0])
-    except (ObserverError, RedisAnswerError) as error:
+    except (ObserverError, RespError) as error:
         return [f"the master {view.master.pod.name} does not answer: {error}"]
     return strangers(view.master.pod.name, pods, clients)
 

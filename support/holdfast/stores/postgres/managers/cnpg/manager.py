@@ -11,7 +11,7 @@ from holdfast.kube import Json, control_plane
 from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres import budgets
-from holdfast.stores.postgres.managers.cnpg.switchover import OperatorAsked
+from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import MODE, FailoverSettings, Figure
 
 if TYPE_CHECKING:
@@ -135,7 +135,7 @@ class CloudNativePG:
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
         """See Manager."""
         chosen = candidate or next((pod.name for pod in self._database.followers()), "")
-        return OperatorAsked(self._system.namespace, self._database.entry.name, leader.name, chosen, awaited)
+        return CnpgSwitchover(self._system.namespace, self._database.entry.name, leader.name, chosen, awaited)
 
     def _described(self) -> Json:
         return self._system.cluster.get("clusters", self._database.entry.name, self._system.namespace)

@@ -8,14 +8,14 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
 
 @dataclass(slots=True)
-class OperatorAsked(LeavesNothing):
+class CnpgSwitchover(NothingToRevert):
     """A planned handover of the leader role that CloudNativePG is asked for, as its own command does it.
 
     Where it is not `awaited`, whether it comes about is for the promise to say.

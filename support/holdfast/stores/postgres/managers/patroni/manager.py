@@ -11,9 +11,9 @@ from holdfast.clients.http import Answer
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, NotFound
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.access import Access, shut_out
+from holdfast.stores.access import Access, access_denied
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
-from holdfast.stores.postgres.managers.patroni.switchover import DatabaseSwitchover, HandoverAsked
+from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
 
 if TYPE_CHECKING:
@@ -53,7 +53,7 @@ class Patroni:
             remedy = (
                 f"Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`). {_PLAIN}"
             )
-            raise shut_out(self._database.name, seen, remedy)
+            raise access_denied(self._database.name, seen, remedy)
         members = (answer.body or {}).get("members", []) if isinstance(answer.body, dict) else []
         return [str(one["name"]) for one in members if one.get("role") in _LEADING], answer.error
 
@@ -82,7 +82,7 @@ class Patroni:
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
         """See Manager."""
-        kind = DatabaseSwitchover if awaited else HandoverAsked
+        kind = PatroniSwitchover if awaited else PatroniSwitchoverRequest
         return kind(self._database.place(leader), leader.name, candidate, self._entry.port)
 
     def _noted(self, which: str, key: str) -> str:

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to, not_
 
 from holdfast.base.waiting import Deadline
-from holdfast.faults.base import LeavesNothing
-from holdfast.faults.processes import InOneContainer, Place
+from holdfast.faults.base import NothingToRevert
+from holdfast.faults.processes import ExecFault, Place
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 
@@ -28,7 +28,7 @@ class _Refused(FaultFailed):
 
 
 @dataclass(slots=True)
-class DatabaseSwitchover(InOneContainer, LeavesNothing):
+class PatroniSwitchover(ExecFault, NothingToRevert):
     """A planned handover of the leader role, asked for in `place`, to `candidate` or to whom the supervisor chooses."""
 
     place: Place
@@ -72,7 +72,7 @@ class DatabaseSwitchover(InOneContainer, LeavesNothing):
 
 
 @dataclass(slots=True)
-class HandoverAsked(DatabaseSwitchover):
+class PatroniSwitchoverRequest(PatroniSwitchover):
     """A planned handover that is asked for and no more: whether it came about is for the promise to say."""
 
     answer: str = field(default="", init=False)  # what the supervisor said, in its own words
@@ -80,7 +80,7 @@ class HandoverAsked(DatabaseSwitchover):
     def inject(self, cluster: Cluster) -> None:
         """Asks for the handover; a refusal is an answer. Raises FaultFailed when none came."""
         try:
-            DatabaseSwitchover.inject(self, cluster)
+            PatroniSwitchover.inject(self, cluster)
             self.answer = "accepted"
         except _Refused as refused:
             self.answer = str(refused)
