@@ -560,7 +560,7 @@ document:
     custom fixtures: [HF-11]
   debugging:
     service logs, of all or of one: [HF-04]
-    interactive debugging with pdb: {ids: [HF-04], how: "the README shows how to stop at a failed step and keep what the scenario made"}
+    interactive debugging with pdb: {ids: [HF-04], how: "support/docs/cli.md shows how to stop at a failed step and keep what the scenario made"}
     verbose output: [HF-04]
   troubleshooting:
     tests hanging: [HF-10]

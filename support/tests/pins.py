@@ -1,6 +1,6 @@
 """Resolves every pinned package and module against its registry, past all caches, and names what is gone.
 
-As a program it ends with 1 only if the README's first command would fail on a fresh machine.
+As a program it ends with 1 only if the README's embedded run would fail on a fresh machine.
 """
 
 from __future__ import annotations
@@ -183,10 +183,10 @@ def main() -> int:
         told = f"{len(source.gone)} of {source.pins} GONE" if source.gone else f"all {source.pins} served"
         sys.stdout.write("\n    ".join([f"pins: {source.name}: {told}", *source.gone]) + "\n")
     if fails_first_command(seen):
-        sys.stdout.write("pins: the README's first command would fail on a fresh machine. Pin served versions.\n")
+        sys.stdout.write("pins: the README's embedded run would fail on a fresh machine. Pin served versions.\n")
         return 1
     if any(source.gone for source in seen):
-        sys.stdout.write("pins: the README's first command works without what is gone.\n")
+        sys.stdout.write("pins: the README's embedded run works without what is gone.\n")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""Every key of a profile as tables, made from the model: the second half of the README beside this file.
+"""Every key of a profile as tables, made from the model, for support/docs/profile-reference.md.
 
 python -m holdfast.profiles.reference    writes it anew
 """
@@ -18,12 +18,12 @@ from holdfast.profiles.model import Profile, Section, Workload
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.section import section_of
 
-README = Path(__file__).parents[2] / "docs" / "profiles.md"
+README = Path(__file__).parents[2] / "docs" / "profile-reference.md"
 MARK = "<!-- Everything below is made by `python -m holdfast.profiles.reference`. -->\n"
 
 
 def renewed(text: str) -> str:
-    """The README with its tables as the model has them now."""
+    """The page with its tables as the model has them now."""
     return text.partition(MARK)[0] + MARK + "\n" + "\n".join(_tables())
 
 

@@ -69,7 +69,7 @@ _OURS = {JUnitReporter: junit.JUnit, SummaryReporter: TimedSummary}  # in the pl
 
 
 class HoldfastRunner(Runner):  # type: ignore[misc]
-    """Runs as behave does, and ends with the exit codes that README lists."""
+    """Runs as behave does, and ends with the exit codes that support/docs/cli.md lists."""
 
     features: list[Any]
     undefined_steps: list[Any]

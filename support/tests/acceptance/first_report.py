@@ -1,4 +1,4 @@
-"""The way to a first report as the README has it: its commands, its SQL and its line of a profile, as one script."""
+"""What the README and the quickstart have a user type: commands, SQL and a line of a profile."""
 
 from __future__ import annotations
 
@@ -12,24 +12,31 @@ _CODE = re.compile(r"^```(\w+)\n(.*?)^```$|((?:^ {4}[^\n]+\n)+)", re.DOTALL | re
 
 
 def first_screen() -> list[str]:
-    """The commands above the README's first heading: the main job, then the project's tests."""
+    """The commands above the README's first heading: install, run, the embedded run, the project's tests."""
     text = (project_dir() / "README.md").read_text(encoding="utf-8").partition("\n## ")[0]
-    return [commands.strip() for _, _, commands in _CODE.findall(text)]
+    return [textwrap.dedent(commands).strip() for _, _, commands in _CODE.findall(text)]
+
+
+def embedded_run() -> str:
+    """The README's command for a user without a cluster."""
+    (command,) = (one for one in first_screen() if one.startswith("HOLDFAST_PLATFORM=embedded "))
+    return command
 
 
 def script(psql: str, namespace: str = "databases", more: str = "", kubeconfig: str = "") -> str:
-    """What a user types, for Bash, ending at the first command that fails.
+    """The quickstart's way to a first failover, for Bash in an empty folder with `holdfast` on the PATH.
 
     `psql` runs SQL as an administrator of the database, `more` is a further line of the profile, and the run itself
     signs in with `kubeconfig`, where one is given.
     """
-    section = (project_dir() / "README.md").read_text(encoding="utf-8").partition(_TITLE)[2].partition("\n## ")[0]
+    page = (project_dir() / "support/docs/quickstart.md").read_text(encoding="utf-8")
+    section = page.partition(_TITLE)[2].partition("\n## ")[0]
     lines = ["set -eo pipefail"]
     for language, text, commands in _CODE.findall(section):
         if language == "sql":
             lines.append(f"{psql} <<'END'\n{text}END")
         elif language == "yaml":
-            lines.append(f"sed -i 's|account: .*|{text.strip()}|' orders.yaml\necho '{more}' >> orders.yaml")
+            lines.append(f"sed -i 's|account: .*|{text.strip()}|' holdfast.yaml\necho '{more}' >> holdfast.yaml")
         else:
             lines.append(textwrap.dedent(commands).replace("databases", namespace))
     whole = "\n".join(lines)

@@ -22,9 +22,9 @@ pytestmark = pytest.mark.acceptance
 
 @pytest.mark.around
 @pytest.mark.every_time
-def test_the_first_command_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
+def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
     began, folders = time.time(), EmbeddedProvider().folders
-    ran = run("bash", "-c", first_report.first_screen()[0], env={"KUBECONFIG": None})
+    ran = run("bash", "-c", first_report.embedded_run(), env={"KUBECONFIG": None})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
     assert (places.reports_dir() / "latest" / "index.html").stat().st_mtime > began

@@ -1,10 +1,11 @@
-"""From "I have a PostgreSQL" to a report, word for word as the README has it, on the shop's database.
+"""From "I have a PostgreSQL" to a report, word for word as the quickstart has it, on the shop's database.
 
 Nothing here knows the shop: a stranger's namespace, an account of its own, and the rights that are printed.
 """
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,22 +13,19 @@ from pathlib import Path
 import pytest
 import yaml
 
-from holdfast.base.paths import project_dir
 from holdfast.profiles.observer import OWN_IMAGE
-from holdfast.report import folders
 from support.tests.acceptance import accounts, first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run, ask_database, leader_of_database
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 
-HOME, PROFILE = "jewelry-shop", project_dir() / "orders.yaml"
+HOME = "jewelry-shop"
 PROMISED_S = 8 * 60.0  # seconds: ten minutes, of which two are for typing
 
 
 @pytest.fixture
 def kubeconfig(run: Run, tmp_path: Path) -> Iterator[Path]:
     """That of the account `suite`, which may do nothing yet. Whatever the way has made is removed afterwards."""
-    assert not PROFILE.exists(), "somebody's own"
     roles = run(HOLDFAST, "rights").text
     bare = [body for body in yaml.safe_load_all(roles) if body["kind"] in ("Namespace", "ServiceAccount")]
     accounts.grant(yaml.safe_dump_all(bare))
@@ -35,11 +33,11 @@ def kubeconfig(run: Run, tmp_path: Path) -> Iterator[Path]:
     accounts.withdraw(roles)
     run(HOLDFAST, "kubectl", "-n", HOME, "delete", "secret", "holdfast", "--ignore-not-found")
     ask_database(run, "DROP OWNED BY holdfast; DROP ROLE holdfast")
-    PROFILE.unlink(missing_ok=True)
 
 
 @pytest.mark.usefixtures("_images_meanwhile")
-def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path) -> None:
+def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_path: Path) -> None:
+    (team := tmp_path / "team").mkdir()
     asked = f"holdfast kubectl -n {HOME} exec -i {leader_of_database(run)} -c postgres -- psql"
     way = first_report.script(
         psql=f"{asked} -h /run/postgresql -U postgres -v ON_ERROR_STOP=1",
@@ -47,8 +45,9 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path) -> N
         more=f"observer: {{image: {OWN_IMAGE}}}",  # this cluster reaches no registry
         kubeconfig=str(kubeconfig),
     )
-    ran = run("bash", "-c", way, env={"HOLDFAST_PLATFORM": "existing"})
+    path = f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"
+    ran = run("bash", "-c", f"cd {team} || exit\n{way}", env={"HOLDFAST_PLATFORM": "existing", "PATH": path})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 checks are green", ran.text), ran.text[-1000:]  # characters: the summary
-    assert str(folders.reports_dir() / "latest" / "index.html") in ran.text
+    assert str(team / "reports/latest/index.html") in ran.text
     assert ran.seconds < PROMISED_S, f"it took {ran.seconds / 60:.1f} minutes"

@@ -25,7 +25,7 @@ SYSTEM, ACCOUNT = "jewelry-shop", "holdfast:suite"
 
 @pytest.fixture(scope="module")
 def config(run: Run, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A kubeconfig of the account that has what the README tells to grant."""
+    """A kubeconfig of the account that has what `holdfast rights` prints."""
     roles = run(HOLDFAST, "rights").text
     accounts.grant(roles)
     yield accounts.kubeconfig_of(ACCOUNT, tmp_path_factory.mktemp("account"))

@@ -1,7 +1,8 @@
-"""The way to a first report, played without a cluster: what the README has a user type fits together."""
+"""The way to a first report, played without a cluster: what the docs have a user type fits together."""
 
 from __future__ import annotations
 
+import os
 import shlex
 import subprocess
 from pathlib import Path
@@ -11,10 +12,10 @@ from holdfast.profiles import load_profile
 from support.tests.acceptance import first_report
 from support.tests.discovery import arrangements
 
-# Writes down how it was called, and gives `discover` the profile that it would write.
+# Writes down how it was called, and gives `init` the profile that it would write.
 HOLDFAST = """#!/bin/sh
-printf '%s\\n' "${HOLDFAST_PROFILE+[${HOLDFAST_PROFILE##*/}] }$*" >> calls
-[ "$1" != discover ] || cp found.yaml "$5"
+printf '%s\\n' "$*" >> calls
+[ "$1" != init ] || cp found.yaml holdfast.yaml
 """
 
 
@@ -25,27 +26,29 @@ def program(file: Path, text: str) -> None:
 
 
 def test_the_first_screen_has_the_main_job_and_the_tests() -> None:
-    job, tests = first_report.first_screen()
-    assert job.endswith(" holdfast test --tags @smoke")
+    install, job, embedded, tests = first_report.first_screen()
+    assert install.endswith('pip install ".[report]"')
+    assert [line.split()[1] for line in job.splitlines()] == ["init", "profile", "test"]
+    assert embedded == first_report.embedded_run()
+    assert embedded.endswith(" holdfast test --tags @smoke")
     assert tests == ".ci/run"
 
 
 def test_what_a_user_types_fits_together(tmp_path: Path) -> None:
-    program(tmp_path / ".ci" / "uv", "#!/bin/sh\n")
-    program(tmp_path / ".venv/bin/activate", 'PATH="$PWD/bin:$PATH"\n')
     program(tmp_path / "bin" / "holdfast", HOLDFAST)
     found = discover(arrangements.under_patroni().cluster(), arrangements.NS, "staging")
     (tmp_path / "found.yaml").write_text(found.profile())
     way = first_report.script(psql="cat > made.sql", more="observer: {image: mine}")
-    ran = subprocess.run(["bash", "-c", way], cwd=tmp_path, capture_output=True, text=True, check=False)
+    variables = {"PATH": f"{tmp_path / 'bin'}{os.pathsep}{os.environ['PATH']}"}
+    ran = subprocess.run(["bash", "-c", way], cwd=tmp_path, env=variables, capture_output=True, text=True, check=False)
     assert ran.returncode == 0, ran.stderr
 
     calls = (tmp_path / "calls").read_text().splitlines()
     before, (*granted, last) = calls[:4], calls[4:]
-    assert [call.split()[0] for call in before] == ["discover", "kubectl", "kubectl", "profile"]
-    assert sorted(call.split()[1] for call in granted) == ["kubectl", "rights"]  # which run at the same time
-    assert last.startswith("[orders.yaml] test "), "the run knows the profile"
-    profile = load_profile(str(tmp_path / "orders.yaml"))
+    assert [call.split()[0] for call in before] == ["init", "kubectl", "kubectl", "profile"]
+    assert sorted(call.split()[0] for call in granted) == ["kubectl", "rights"]  # which run at the same time
+    assert last.startswith("test ")
+    profile = load_profile(str(tmp_path / "holdfast.yaml"))
     (database,) = profile.postgres.values()
     assert profile.observer.image == "mine"
     sql = (tmp_path / "made.sql").read_text()

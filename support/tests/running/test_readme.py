@@ -1,11 +1,13 @@
-"""What the README files tell a user is true: links, scenarios, commands, profiles, tables and answers."""
+"""What the docs tell a user is true: links, scenarios, steps, commands, profiles, tables and answers."""
 
 from __future__ import annotations
 
+import os
 import re
 import shlex
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -25,21 +27,12 @@ from holdfast.observer.verdicts import NEEDED, Evidence, judge
 from holdfast.profiles import load_profile, reference
 from holdfast.runner.tags import refuse_unknown_tags
 from holdfast.scenario.incident import BACK
-from support.tests.lint import check_features
 
 ROOT = project_dir()
-FIRST, MAP, KEYS, MACHINERY = (
-    ROOT / page
-    for page in ("README.md", "features/README.md", "support/docs/profiles.md", "support/docs/architecture.md")
-)
-ALL = [FIRST, MAP, KEYS, MACHINERY, *sorted((ROOT / "support" / "docs").glob("*.md"))]
-# A file of steps that knows all sentences of the project, for scenarios that lie elsewhere.
-SENTENCES = f"""
-from behave.runner_util import load_step_modules
-from holdfast.runner import vocabulary
-vocabulary.register()
-load_step_modules([{str(ROOT / "steps")!r}])
-"""
+DOCS = ROOT / "support" / "docs"
+FIRST, MAP = ROOT / "README.md", ROOT / "features" / "README.md"
+PAGES = sorted(DOCS.glob("*.md"))
+ALL = [FIRST, MAP, *PAGES]
 
 
 def blocks(file: Path, language: str) -> list[str]:
@@ -63,38 +56,59 @@ def test_every_link_and_picture_leads_somewhere(file: Path) -> None:
         assert not anchor or anchor in anchors(there), target
 
 
+def test_the_readme_lists_every_page() -> None:
+    listed = re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", FIRST.read_text(), re.MULTILINE)
+    assert sorted(ROOT / page for page in listed) == sorted([MAP, *PAGES])
+
+
 def test_the_map_has_every_feature_under_its_name() -> None:
     linked = re.findall(r"^- \[([^]]+)\]\(([^)]+\.feature)\): .+$", MAP.read_text(), re.MULTILINE)
     there = [(feature.name, str(path.relative_to(MAP.parent))) for path, feature in features_of()]
     assert sorted(linked) == sorted(there)
 
 
-def test_every_scenario_shown_is_made_of_known_sentences(tmp_path: Path) -> None:
-    shown = [text for file in ALL for text in blocks(file, "gherkin")]
-    assert len(shown) >= 2  # an example, and how to write one
-    (tmp_path / "steps").mkdir()
-    (tmp_path / "steps" / "all_steps.py").write_text(SENTENCES)
-    for number, text in enumerate(shown):
-        whole = text if text.startswith("Feature:") else f"Feature: An example\n{text}"
-        (tmp_path / f"{number}.feature").write_text(whole)
-    command = [sys.executable, "-m", "behave", "--dry-run", "--format", "plain", "."]
-    tried = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert tried.returncode == 0, tried.stdout + tried.stderr
-    assert tried.stdout.count("Feature: ") == len(shown)
+def holdfast(folder: Path, *words: str, profile: str = "") -> str:
+    """What a command that must succeed prints in this folder."""
+    variables = {**os.environ, "HOLDFAST_PROFILE": profile, "PYTHONPATH": str(folder)}
+    command = [sys.executable, "-m", "holdfast.cli", *words]
+    ran = subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    return ran.stdout
 
 
-def test_the_feature_shown_to_start_with_passes_the_lint(tmp_path: Path) -> None:
-    shown = [text for text in blocks(MAP, "gherkin") if text.startswith("Feature:")]
-    assert shown
-    for number, text in enumerate(shown):
-        (tmp_path / f"{number}.feature").write_text(text)
-    assert check_features(tmp_path) == []
+@pytest.mark.parametrize(
+    ("page", "profile"), [(FIRST, "jewelry-shop"), (MAP, "patroni"), (DOCS / "extending.md", "notes")]
+)
+def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, page: Path, profile: str) -> None:
+    holdfast(tmp_path, "init")
+    (tmp_path / "steps" / "page_steps.py").write_text(blocks(DOCS / "extending.md", "python")[0])
+    (text,) = blocks(page, "gherkin")
+    whole = text if text.startswith("Feature:") else f"Feature: An example\n{text}"
+    (tmp_path / "features" / "shown.feature").write_text(whole)
+    told = holdfast(tmp_path, "test", "--dry-run", "features/shown.feature", profile=profile)
+    assert text.splitlines()[-1].strip() in told
+
+
+def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
+    page = DOCS / "extending.md"
+    (tmp_path / "bakery.py").write_text(blocks(page, "python")[1])
+    (tmp_path / "bakery_steps.py").write_text(
+        'from holdfast import then\nthen("the shelf has {loaf:Loaf}")(lambda context, loaf: None)\n'
+    )
+    (features := tmp_path / "features" / "bakery").mkdir(parents=True)
+    (features / "shelf.feature").write_text("Feature: Shelf\n  Scenario: Rye\n    Then the shelf has rye\n")
+    (info := tmp_path / "bakery-1.dist-info").mkdir()
+    (info / "METADATA").write_text("Metadata-Version: 2.1\nName: bakery\nVersion: 1\n")
+    points = tomllib.loads("".join(blocks(page, "toml")))["project"]["entry-points"]["holdfast.systems"]
+    (info / "entry_points.txt").write_text(f"[holdfast.systems]\nbakery = {points['bakery']}\n")
+    (tmp_path / "holdfast.yaml").write_text("promises: [bakery]\ncluster: {namespace: bakery}\nown: {ovens: 2}\n")
+    assert "Then the shelf has rye" in holdfast(tmp_path, "test", "--dry-run")
 
 
 def commands() -> Iterator[str]:
     """Every call of a program of ours in code, without what stands before its name."""
     for file in ALL:
-        text = file.read_text().partition(reference.MARK)[0]
+        text = file.read_text().partition(reference.MARK)[0].replace("holdfast COMMAND", "")
         code = re.findall(r"`([^`\n]+)`|^    (.+)$|^- run: (.+)$", text, re.MULTILINE)
         for snippet in ("".join(found) for found in code):
             for one in re.split(r"[|;]", snippet):
@@ -108,25 +122,26 @@ def commands() -> Iterator[str]:
 
 def test_every_command_shown_is_understood() -> None:
     found = sorted(set(commands()))
-    assert len(found) > 20  # there are some 30
+    assert len(found) > 20
     for command in found:
         program, *words = shlex.split(command)
         if program == "holdfast":
-            cli._parse(words)  # ends the program when it does not know a word
+            if len(words) > 1:  # one word alone names a command, and is checked below
+                cli._parse(words)  # ends the program when it does not know a word
         else:
             refuse_unknown_tags(setup_parser().parse_args(words).tags or [])
 
 
-def test_every_command_of_the_program_is_shown() -> None:
+def test_the_commands_shown_are_those_of_the_program() -> None:
     shown = {command.split()[1] for command in commands() if command.startswith("holdfast ")}
     known = re.findall(r"^    ([a-z]+) ", cli._parser().format_help(), re.MULTILINE)
     assert known
-    assert [one for one in known if one not in shown] == []
+    assert {word for word in shown if not word.startswith("-")} == set(known)
 
 
 def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
     shop = yaml.safe_load((ROOT / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text())
-    shown: list[Mapping[str, Any]] = [yaml.safe_load(text) for text in blocks(KEYS, "yaml")]
+    shown: list[Mapping[str, Any]] = [yaml.safe_load(text) for text in blocks(DOCS / "profiles.md", "yaml")]
     assert shown
     for one in shown:
         whole = one if "promises" in one else {**shop, **one}
@@ -135,24 +150,26 @@ def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
 
 
 def test_every_key_of_a_profile_is_explained_as_the_model_has_it() -> None:
-    text = KEYS.read_text()
+    text = (DOCS / "profile-reference.md").read_text()
     assert text == reference.renewed(text), "python -m holdfast.profiles.reference writes it anew"
 
 
 def test_the_table_of_the_ledger_is_the_one_that_the_reference_system_makes() -> None:
     made = (ROOT / "support/holdfast_examples/jewelry_shop/app/shop/migrate.py").read_text()
-    columns = [re.search(r"probe\.ledger \((.*?)\n\s*\);", text, re.DOTALL) for text in (made, KEYS.read_text())]
+    shown = (DOCS / "examples.md").read_text()
+    columns = [re.search(r"probe\.ledger \((.*?)\n\s*\);", text, re.DOTALL) for text in (made, shown)]
     assert all(columns)
     assert len({" ".join(found[1].split()) for found in columns if found}) == 1
 
 
 def test_every_exit_code_is_explained() -> None:
-    table = MACHINERY.read_text().partition("## Exit codes")[2].partition("\n## ")[0]
+    table = (DOCS / "cli.md").read_text().partition("## Exit codes")[2].partition("\n## ")[0]
     assert re.findall(r"^\| (\d+) \| .+ \|$", table, re.MULTILINE) == [str(int(code)) for code in ExitCode]
 
 
 def test_every_variable_shown_is_read_by_something() -> None:
     code = "\n".join(file.read_text() for file in (ROOT / "support").rglob("*.py") if file != Path(__file__))
+    code += (ROOT / ".ci" / "run").read_text().replace("$", "")
     shown = {name for file in ALL for name in re.findall(r"\bHOLDFAST_[A-Z_]+", file.read_text())}
     assert shown
     assert [name for name in sorted(shown) if f'"{name}"' not in code] == []

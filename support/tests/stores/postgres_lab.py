@@ -87,7 +87,7 @@ class Members:
         until(lambda: self.do("SELECT 1 FROM pg_stat_replication WHERE sync_state = 'sync'"), "the replica streams")
 
     def scenario(self, folder: Path, account: Any = (), **entry: Any) -> World:
-        """A scenario over them, with the account of the README but for these keys."""
+        """A scenario over them, with the account of the quickstart but for these keys."""
         cluster = Namespace()
         cluster.run("db")
         records = {"": {"leader": "db-0"}, "-config": {"config": '{"synchronous_mode": true}'}}
