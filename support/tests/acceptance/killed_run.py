@@ -21,7 +21,6 @@ from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Cluster
 from holdfast.profiles import load_profile
 from holdfast.runner.equipment import open_fault_session
-from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 
 _SHOP = "jewelry-shop"

@@ -12,7 +12,6 @@ from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import RESTRICTED
 from holdfast.profiles.observer import OWN_IMAGE
-from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 from support.tests.acceptance.accounts import administrator
 

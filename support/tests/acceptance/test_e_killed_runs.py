@@ -21,7 +21,7 @@ from holdfast.clusters import kubectl
 from holdfast.clusters.base import NodeFaults
 from holdfast.clusters.commands import CommandFailed
 from holdfast.clusters.embedded.platform import EmbeddedProvider
-from holdfast.faults.base import _MENDED_AFTER_S
+from holdfast.faults.base import _JANITOR_GRACE_S
 from holdfast.faults.processes import Place
 from holdfast.kube.workloads import is_ready
 from support.tests.acceptance.conftest import within
@@ -119,6 +119,6 @@ def test_whenever_a_run_is_killed_everything_comes_back(kind: str) -> None:
         process.wait()
         killed = SYSTEM_CLOCK.now()
         # A run that had come to its end left nothing; the fault's own deadline is the latest that a record tells.
-        assert within(HELD_S + _MENDED_AFTER_S + PROMISED_S, lambda: not left()), (moment, left())
+        assert within(HELD_S + _JANITOR_GRACE_S + PROMISED_S, lambda: not left()), (moment, left())
         took.append(f"{moment:.1f} s: {SYSTEM_CLOCK.now() - killed:.1f} s")
     print(f"{kind}: killed after, all back after: {'; '.join(took)}")  # noqa: T201 (the figures are what it is for)

@@ -40,7 +40,7 @@ def seen_by(incident: Any) -> Any:
     """The incident in a world of its own, whose Redis is not whole."""
     system = MagicMock()
     system.cache.view.return_value = CACHE
-    system.cache.whole().complaints.return_value = ["redis-0 has 0 online followers instead of 2"]
+    system.cache.unsettled.return_value = ["redis-0 has 0 online followers instead of 2"]
     incident.world = fake(installation=system, suite=fake(limits=Limits()))
     return incident
 

@@ -60,7 +60,9 @@ _AT_REST: dict[str, Any] = {"installation.cache.view": CACHE}
 
 CONTROLS: dict[str, Control] = {
     "copied writes": Control(
-        "ledger.read_everywhere", lambda: ReadBack([LEDGER] * 3), lambda: ReadBack([replace(LEDGER, lost=["x"])] * 3)
+        "stores/ledger.read_everywhere",
+        lambda: ReadBack([LEDGER] * 3),
+        lambda: ReadBack([replace(LEDGER, lost=["x"])] * 3),
     ),
     "lost cache servers": thing(LOSSES, replace(LOSSES, losses=_spoilt(content=None)), **_AT_REST),
     "return of cache servers": thing(
@@ -79,5 +81,5 @@ CONTROLS: dict[str, Control] = {
         (_REFUSED,),
         _BESIDE,
     ),
-    "writes after the refusals": thing(REFUSALS, replace(REFUSALS, back=None)),
+    "writes after the refusals": thing(REFUSALS, replace(REFUSALS, back=None), _REFUSED),
 }

@@ -62,10 +62,10 @@ def handed_over(well: ClusterView, broken: ClusterView) -> Control:
 
 _ONE, _TWO = Judged(Verdict("kept", "one at a time")), Judged(Verdict("broken", "db-0 and db-1 for 3 s"))
 _CALM: dict[str, Any] = {
-    "leadership.judge_one_at_a_time": _ONE,
-    "leadership.turns": [],
-    "rejoin.await_rejoin": None,
-    "leadership._WATCHED_S": 0.05,
+    "split_brain.judge_one_at_a_time": _ONE,
+    "split_brain.turns": [],
+    "installation.database.await_rejoin": None,
+    "split_brain._WATCHED_S": 0.05,
     "installation.database.view": DATABASE,
 }
 
@@ -113,8 +113,8 @@ CONTROLS: dict[str, Control] = {
         lost_copy(),
         **{"rejoin.injector": SimpleNamespace(open=[_INJECTION])},
     ),
-    "leaders at the same time": single("leadership.judge_one_at_a_time", _ONE, _TWO),
-    "leaders one after the other": single("leadership.turns", [], ["more than one member confirmed"]),
+    "leaders at the same time": single("split_brain.judge_one_at_a_time", _ONE, _TWO),
+    "leaders one after the other": single("split_brain.turns", [], ["more than one member confirmed"]),
     "second leader": single("installation.database.view", DATABASE, with_member(2, label="master")),
     "leaders of the cache": thing(
         RESTARTED, replace(RESTARTED, samples=[*SAMPLES[:10], sample(2.0, "master"), *SAMPLES[11:]])

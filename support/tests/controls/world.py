@@ -20,6 +20,8 @@ from holdfast.observer.verdicts import NEEDED
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.stores.postgres.kind import PostgresStore
+from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.view import agrees_on_one_master
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.settings import Own
@@ -37,6 +39,7 @@ _MODULES = [
     for file in sorted((project_dir() / "support").glob(f"{folder}/**/*.py"))
     for name in (file.stem, f"{file.parent.name}/{file.stem}")
 ]
+_JUDGING = ("await_rejoin", "demand_complete", "demand_no_second_leader", "second_leaders", "why_lost")
 _SHORT_S = 0.05  # for every wait: a fake does not change by itself
 
 
@@ -75,15 +78,28 @@ class ControlWorld:
         self.installation.reason = JewelryShop.reasons.__getitem__
         self.installation.application, self.installation.refused_write.return_value = "application", ""
         self.installation.serving = ["application"]
-        self.installation.database.entry, self.installation.cache.entry = SHOP.postgres["database"], SHOP.redis["cache"]
+        self._make_store(self.installation.database, PostgresStore, SHOP.postgres["database"])
+        self._make_store(self.installation.cache, RedisStore, SHOP.redis["cache"])
         self.installation.cache.whole.return_value = agrees_on_one_master(followers=2, watchers=3)
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
         self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
+        self.incident.store = self.installation.database
         self.remarks: list[str] = []
         self.subject = ""
         self._patches: list[Any] = []
+
+    def _make_store(self, dummy: Any, kind: type, entry: Any) -> None:
+        """What a store judges is real; what it sees is up to the control."""
+        dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
+        for name in _JUDGING:
+            setattr(dummy, name, partial(getattr(kind, name), dummy))
+
+    def the(self, kind: type, name: str = "") -> Any:
+        """The store of this name, or of this kind; any other part is a dummy."""
+        stores = {"database": self.installation.database, "cache": self.installation.cache}
+        return stores.get(name, MagicMock()) if name else next(one for one in stores.values() if isinstance(one, kind))
 
     def set_up(self, name: str, *, broken: bool) -> None:
         """The fake of one control, as promised or with its promise broken."""

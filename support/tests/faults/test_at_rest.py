@@ -52,7 +52,8 @@ def world_of(cluster: FakeCluster, *stores: Store) -> World:
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")
     suite = fake(limits=Limits(at_rest=0.3), run="run", faults=lambda: fake(runner=runner))
     return cast(
-        World, fake(installation=system, components=stores, eventually=eventually, suite=suite, things=Things())
+        World,
+        fake(installation=system, components=stores, eventually=eventually, suite=suite, things=Things(), tags=None),
     )
 
 

@@ -29,7 +29,7 @@ from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import files, load_profile
 from holdfast.report import folders
-from holdfast.runner import lifecycle, run
+from holdfast.runner import lifecycle, provision, run
 from support.tests.running.test_parallel import PARALLEL, behave, project
 
 
@@ -185,6 +185,7 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
     monkeypatch.setattr(folders, "new_run_dir", lambda _: home)
     monkeypatch.setattr(EmbeddedProvider, "up", lambda *_: None)
     monkeypatch.setattr(delivery, "deliver", lambda *_: None)
+    monkeypatch.setattr(provision, "add_programs", lambda *_: None)
     monkeypatch.setattr(kubectl, "program", lambda _: Path("kubectl"))
     monkeypatch.setattr(os, "execve", _become)
     variables, expected = WAYS[way]

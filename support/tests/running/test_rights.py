@@ -140,7 +140,7 @@ def test_what_a_fault_needs_was_asked_for_at_the_start(fault: Fault) -> None:
 @pytest.mark.parametrize("machines", [False, True], ids=["", "machines"])
 def test_the_suite_may_whatever_it_gives_the_janitor(machines: bool) -> None:
     """The API server lets nobody give away a right that he has not."""
-    bodies = [*janitor._role(SYSTEM), *(janitor._looking_at_machines() if machines else [])]
+    bodies = [*janitor._role(SYSTEM), *(janitor._node_reader() if machines else [])]
     bodies += list(yaml.safe_load_all(janitor.WORKLOAD.manifest.read_text()))
     given = set(granted(yaml.safe_dump_all(bodies)))
     own = set(granted(rbac.manifest([(PROFILE, ["look", "faults", *(["machines"] if machines else [])])])))

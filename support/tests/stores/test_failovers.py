@@ -12,8 +12,7 @@ from holdfast.report.outages import Outage
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.traffic import CACHE
 from holdfast.scenario.world import Things
-from holdfast.stores.failover import demand_writes_again
-from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.stores.failover import begin, demand_writes_again
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import CacheWriters
 from support.tests.components import test_shop_views as views
@@ -52,12 +51,12 @@ def test_a_late_copy_is_not_told_as_a_refused_write(refused: float, uncopied: fl
         demand_writes_again(lost_master(refused, uncopied).world, "cache", 30)
 
 
-@pytest.mark.parametrize("kind", [PostgresFailover, MasterFailover])
-def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any, kind: Any) -> None:  # noqa: F811
+@pytest.mark.parametrize("noun", ["database", "cache"])
+def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any, noun: str) -> None:  # noqa: F811
     cluster = world.installation.cluster
     cluster.put("nodes", machine("one") | {"spec": {"unschedulable": True}})
     with pytest.raises(Refusal, match="kubectl uncordon one") as refusal:
-        kind.begin(world)
+        begin(world, noun)
     assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
     cluster.objects["pods", SPACE, NAMES[0]]["spec"]["nodeName"] = "two"
     refuse_cordoned(world.installation)
