@@ -79,8 +79,8 @@ def run() -> Run:
 def _images_meanwhile() -> Iterator[None]:
     """Builds the images of all systems in the processor time that failovers leave, for the tests after them."""
     code = (
-        "from support import platforms, progress; from holdfast.clusters import delivery, systems;"
-        "delivery.archives(systems.named('all'), platforms.by_name('embedded'), progress.Steps())"
+        "from holdfast.base.progress import Steps; from holdfast.clusters import by_name, delivery, systems;"
+        "delivery.archives(systems.named('all'), by_name('embedded'), Steps())"
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):
         yield  # what fails there is built again, and told, by the `up` that needs it

@@ -23,7 +23,7 @@ HOOKS = """
 import os
 from types import SimpleNamespace
 from unittest.mock import MagicMock
-from support import lifecycle
+from holdfast.runner import lifecycle
 def before_scenario(context, scenario):
     suite = MagicMock(set_up={"": os.environ["SET_UP"]}, cluster=SimpleNamespace(mutations=[]))
     suite.settings.keep = "none"

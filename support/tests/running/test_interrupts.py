@@ -108,7 +108,7 @@ def test_a_child_that_is_left_alone_ends_by_itself() -> None:
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process that its parent has died")
 def test_a_run_ends_in_good_order_when_its_caller_is_killed() -> None:
     child = CHILD.replace('print("listening"', 'interrupts.end_with_caller(); print("listening"')
-    child = "from support import interrupts" + child.replace("sys.exit(5)", "print('ended')")
+    child = "from holdfast.base import interrupts" + child.replace("sys.exit(5)", "print('ended')")
     script = f'{interrupts.CALLER_VARIABLE}=$$ "$0" -c "$1" & wait'
     with subprocess.Popen(["sh", "-c", script, sys.executable, child], stdout=subprocess.PIPE) as caller:
         assert caller.stdout is not None

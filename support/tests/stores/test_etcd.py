@@ -1,0 +1,86 @@
+"""The etcd plugin against real members: who leads, what its writer confirms, and what each member then has."""
+
+import asyncio
+import shutil
+import subprocess
+from contextlib import ExitStack
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from holdfast.base.waiting import Deadline
+from holdfast.observer.agent.probes import probe_from
+from holdfast.observer.plan import StoreProbe
+from holdfast.scenario.traffic import DIRECT
+from support.tests.components.test_one_database import over
+from support.tests.running.test_settings import written
+from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, NearObserver, free_port, until
+
+
+@pytest.fixture
+def etcd(tmp_path):
+    assert shutil.which("etcd"), "etcd is missing: apt-get install etcd-server"
+    port = free_port()
+    peer = next(one for one in iter(free_port, 0) if one != port)
+    members = ",".join(f"etcd-{number}=http://{ip}:{peer}" for number, ip in enumerate(ADDRESSES))
+    with ExitStack() as stack:
+        processes = {}
+        for number, ip in enumerate(ADDRESSES):
+            name, clients, peers = f"etcd-{number}", f"http://{ip}:{port}", f"http://{ip}:{peer}"
+            words = f"etcd --name {name} --initial-cluster {members} --election-timeout 3000"
+            words += f" --listen-client-urls {clients} --advertise-client-urls {clients}"
+            words += f" --listen-peer-urls {peers} --initial-advertise-peer-urls {peers}"
+            started = subprocess.Popen(words.split(), cwd=tmp_path, stderr=subprocess.DEVNULL)
+            processes[name] = stack.enter_context(started)
+            stack.callback(started.kill)
+        cluster = Namespace()
+        cluster.run("etcd")
+        for name in processes:
+            cluster.objects["pods", SPACE, name]["spec"]["containers"] = [
+                {
+                    "name": "etcd",
+                    "args": ["--data-dir", "/data"],
+                    "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+                }
+            ]
+        entry = {"statefulset": "etcd", "replicas": 2, "service": "etcd", "port": port}
+        profile = {"promises": ["database"], "cluster": {"namespace": SPACE}, "etcd": {"registry": entry}}
+        store = over(cluster, NearObserver(), written(tmp_path, yaml.safe_dump(profile))).installation.database
+        until(lambda: not store.unsettled(Deadline(1)), "etcd has a leader")
+        yield store, processes
+
+
+def writer(store):
+    leader = store.leading_pod()
+    lease = store._ask(leader, "lease/grant", TTL=60)["ID"]
+    settings = {"host": leader.ip, "port": store.entry.port, "prefix": "/holdfast/l/", "lease": lease}
+    return probe_from(StoreProbe("holdfast_etcd.probe", DIRECT, 20.0, "l", settings).spec())
+
+
+def test_every_member_has_what_the_leader_confirmed(etcd):
+    store, _ = etcd
+    seen, probe = store.leadership(Deadline(1)), writer(store)
+    results = [asyncio.run(probe.attempt(seq)) for seq in range(3)]
+    assert {(one.outcome, one.answered_by, int(one.timeline, 16)) for one in results} == {
+        ("ok", seen.leader.ip, seen.term)
+    }
+    for pod in store.pods():
+        assert len(list(store.stored(pod, SimpleNamespace(ledger="l")))) == 3
+        assert list(store.stored(pod, SimpleNamespace(ledger="other"))) == []
+
+
+def test_without_a_quorum_nothing_is_confirmed_and_the_lost_member_is_named(etcd):
+    store, processes = etcd
+    probe, (replica,) = writer(store), store.followers()
+    processes[replica.name].kill()
+    processes[replica.name].wait()
+    assert asyncio.run(probe.attempt(0)).outcome != "ok"
+    assert f"{replica.name} does not answer" in " ".join(store.unsettled(Deadline(1)))
+
+
+def test_a_member_without_fsync_is_a_risk(etcd):
+    store, _ = etcd
+    assert store.risks(Deadline(1)) == []
+    store.system.cluster.objects["pods", SPACE, "etcd-1"]["spec"]["containers"][0]["args"].append("--unsafe-no-fsync")
+    assert store.risks(Deadline(1)) == ["etcd-1 runs with --unsafe-no-fsync"]
