@@ -11,19 +11,15 @@ import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from holdfast import clusters
-from holdfast.base import locks
+from holdfast import cluster_commands
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example, feature_dirs, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters.commands import CommandFailed
 from holdfast.clusters.optional import ADDABLE
 from holdfast.report.console import print_anything
-
-if TYPE_CHECKING:  # most commands need none
-    from holdfast.clusters.systems import System
 
 DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
@@ -33,95 +29,6 @@ _NOTIFY = "HOLDFAST_NOTIFY"
 
 # How an option names small set-ups.
 _SETUPS: dict[str, Any] = {"dest": "setups", "nargs": "+", "default": [], "metavar": "NAME"}
-
-
-def _setups(options: argparse.Namespace) -> list[System]:
-    from holdfast.clusters import systems
-
-    return [one for name in options.setups for one in systems.named(name, systems.SETUPS)]
-
-
-def _up(options: argparse.Namespace) -> int:
-    from holdfast.clusters import bring_up, choice, optional, systems
-
-    asked = options.system or ("" if options.setups else default_example())
-    wanted = [*(systems.named(asked) if asked else ()), *_setups(options)]
-    platform, steps = choice.own_platform(), Steps()
-    if elsewhere := choice.elsewhere(platform):
-        steps.say(elsewhere)
-    with locks.cluster_for(locks.UP, platform.name, steps.say):
-        bring_up.add(options.add, platform, steps)
-        bring_up.up(lambda: wanted, options.nodes, platform, steps)
-    if not elsewhere and (elsewhere := choice.elsewhere(platform)):
-        steps.say(elsewhere)
-    for name in filter(optional.unavailable, optional.PROGRAMS):  # it was asked for by name
-        raise optional.refusal_for(name)
-    return ExitCode.OK
-
-
-def _down(options: argparse.Namespace) -> int:
-    from holdfast.clusters import choice, delivery
-
-    platform, steps = choice.own_platform(), Steps()
-    if not options.setups:
-        platform.down(purge=options.purge)
-        return ExitCode.OK
-    unwanted = _setups(options)
-    with locks.cluster_for("holdfast down", platform.name, steps.say):
-        for one in unwanted:
-            with steps.step(f"removing {one.name}", usually_s=20):
-                delivery.remove(one, platform)
-    return ExitCode.OK
-
-
-def _load(options: argparse.Namespace) -> int:
-    from holdfast.clusters.embedded import platform, user_images
-
-    user_images.load(options.file, platform.EmbeddedProvider())
-    return ExitCode.OK
-
-
-def _status(_: argparse.Namespace) -> int:
-    from holdfast.clusters import choice, delivery, systems
-    from holdfast.faults import intents
-    from holdfast.kube import ApiError
-
-    where = choice.settle(print)
-    status = where.platform.status()
-    print(f"{status.name}: {status.summary}")
-    for node in status.nodes:
-        print(f"  {node.name}  {'on' if node.powered else 'off'}  {node.detail}")
-    if status.running and status.name in clusters.OWN:
-        cluster = where.connect()
-        for name, namespace in systems.delivered(cluster).items():
-            asleep = delivery.is_asleep(cluster, namespace)
-            wake = "; an `up` or `test` that names it wakes it" if asleep else ""
-            print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
-    with contextlib.suppress(ApiError):  # an account that may not read them has injected none
-        for fault in intents.read_all(where.connect()) if status.running else ():
-            print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
-    return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
-
-
-def _doctor(_: argparse.Namespace) -> int:
-    from holdfast.clusters import choice
-
-    code, chosen = ExitCode.OK, choice.settle(print).platform
-    for platform in {chosen.name: chosen, **{name: clusters.by_name(name) for name in clusters.OWN}}.values():
-        print(f"{platform.name}:")
-        for need in platform.doctor():
-            if platform.name == chosen.name and not need.present:
-                code = code or need.exit_code
-            remedy = f"; to get it: {need.remedy}" if need.remedy and not need.present else ""
-            print(f"  {'ok     ' if need.present else 'missing'} {need.what}: {need.detail.rstrip('.')}{remedy}")
-    return code
-
-
-def _kubectl(options: argparse.Namespace) -> int:
-    from holdfast.clusters import kubectl
-
-    kubectl.replace_this_process(options.arguments)
-    return ExitCode.OK
 
 
 def _test(options: argparse.Namespace) -> int:
@@ -297,9 +204,11 @@ def _parser() -> argparse.ArgumentParser:
         "init", "create holdfast.yaml, features/, steps/ and behave's settings here; overwrites nothing", _init
     )
     init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
-    up = command("up", "create or restart a local cluster, and deploy an example system to it", _up)
+    up = command("up", "create or restart a local cluster, and deploy an example system to it", cluster_commands.up)
     up.add_argument("--system", help=f"example system to deploy, or `all` (without --with: {default_example()})")
-    up.add_argument("--with", **_SETUPS, help="small set-ups to deploy, such as `patroni`; others are scaled to zero")
+    up.add_argument(
+        "--with", **_SETUPS, help="small set-ups to deploy (the examples' `setups`); others are scaled to zero"
+    )
     up.add_argument(
         "--add",
         nargs="+",
@@ -309,17 +218,19 @@ def _parser() -> argparse.ArgumentParser:
         help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(ADDABLE)}",
     )
     up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
-    down = command("down", "remove the cluster; build results stay", _down).add_mutually_exclusive_group()
+    down = command(
+        "down", "remove the cluster; build results stay", cluster_commands.down
+    ).add_mutually_exclusive_group()
     down.add_argument("--purge", action="store_true", help="remove build results too")
     down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
-    load = command("load", "import container images into the nodes of the embedded cluster", _load)
+    load = command("load", "import container images into the nodes of the embedded cluster", cluster_commands.load)
     load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
-    command("status", "show the cluster, its nodes, the deployed examples and active faults", _status)
-    command("doctor", "check this host's prerequisites, with a remedy for each missing one", _doctor)
+    command("status", "show the cluster, its nodes, the deployed examples and active faults", cluster_commands.status)
+    command("doctor", "check this host's prerequisites, with a remedy for each missing one", cluster_commands.doctor)
     # No word begins with this character, so that none is taken for an option of ours: all of them are kubectl's.
     kubectl = commands.add_parser("kubectl", help="run kubectl in the cluster", prefix_chars="\0", add_help=False)
     kubectl.add_argument("arguments", nargs=argparse.REMAINDER)
-    kubectl.set_defaults(run=_kubectl)
+    kubectl.set_defaults(run=cluster_commands.run_kubectl)
     test = command("test", "bring the platform up if needed, run behave, build the report", _test)
     test.epilog = (
         "Other arguments go to behave: a folder of features, --tags @smoke, --tags @WB-102, --name TEXT, --junit."
@@ -350,8 +261,8 @@ def _parser() -> argparse.ArgumentParser:
     prove.add_argument(
         "sabotage",
         nargs="+",
-        help="id of a sabotage, such as JS-S-28; name of a system; `all`; or `harmless` for what must stay green. "
-        "Harmless ones are tried together. Arguments for behave, such as features/postgres, choose scenarios",
+        help="id of a sabotage in an example's catalogue; name of a system; `all`; or `harmless` for what must stay green. "
+        "Harmless ones are tried together. Arguments for behave, such as a folder of features, choose scenarios",
     )
     command("halt", "revert every fault now", _halt)
     granted = command("rights", "print the RBAC manifests that the suite needs, for `kubectl apply -f -`", _rights)

@@ -26,9 +26,9 @@ from holdfast.scenario.workloads import Pod, all_pods, are_complete
 from holdfast.stores.store import Store
 from holdfast.web.ingress import unserved_ingresses
 
-PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover (JS-503)
+PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
 _METRICS = "v1beta1.metrics.k8s.io"
-_FIGURES_S = 60.0  # seconds until the use of new instances is promised to be known (JS-1003)
+_FIGURES_S = 60.0  # seconds until the use of new instances is promised to be known
 _LOOK_S = 10.0  # seconds for one look at all database members
 _LINES = 10  # a cause that stands further down is one that a person still searches for
 _LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s

@@ -109,13 +109,15 @@ def probe_pods_outside(system: Installation) -> Callers:
     served, stores = system.profile.site.workloads[-1], list(system.profile.stores)
     disguise = {key: value for name in (*stores[:1], served) for key, value in _labels(system, name).items()}
     found = [
-        strangers.add("a stranger", outside, "plain"),
-        strangers.add(f"a stranger in the {served}'s colours", outside, "dressed", disguise | observer),
+        strangers.add("a probe pod", outside, "plain"),
+        strangers.add(f"a probe pod with the {served}'s labels", outside, "dressed", disguise | observer),
         *(
-            strangers.add(f"a stranger in the {name}'s colours", outside, f"disguised-{number}", _labels(system, name))
+            strangers.add(
+                f"a probe pod with the {name}'s labels", outside, f"disguised-{number}", _labels(system, name)
+            )
             for number, name in enumerate(stores[1:])
         ),
-        strangers.add("a stranger beside the observer", install.NAMESPACE, "neighbour"),
+        strangers.add("a probe pod in the observer's namespace", install.NAMESPACE, "neighbour"),
     ]
     strangers.wait(found)
     return Callers([_as_caller(one) for one in found])
@@ -124,7 +126,7 @@ def probe_pods_outside(system: Installation) -> Callers:
 def probe_pod_inside(system: Installation) -> Callers:
     """One stranger in the shop's own space, free to call anybody: only the stores' own policies stand in the way."""
     strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
-    found = strangers.add_free("a stranger inside the shop", system.namespace, "inside")
+    found = strangers.add_free("a probe pod inside the namespace", system.namespace, "inside")
     strangers.wait([found])
     return Callers([_as_caller(found)])
 
@@ -304,7 +306,7 @@ def _speaks(how: How, said: str) -> bool:
     match how:
         case "sql":
             return said in ("S", "N")  # encryption is offered, or not
-        case "redis":
+        case "resp":
             return said.startswith(("+PONG", "-NOAUTH"))
         case "http":
             return said == "200"
@@ -326,7 +328,7 @@ def are_closed() -> ComplaintMatcher[ConnectionAttempts]:
 
 
 def _opened(one: ConnectionAttempt) -> str:
-    where = " from outside the shop" if not one.caller.part and "inside" not in one.caller.title else ""
+    where = " from outside the namespace" if not one.caller.part and "inside" not in one.caller.title else ""
     return f"the {one.target.part} can be reached{where} by {one.caller.title}: {one}"
 
 

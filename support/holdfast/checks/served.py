@@ -297,7 +297,7 @@ class Refusals:
     attempts: Sequence[Attempt]
 
     def __str__(self) -> str:
-        return f"{len(self.attempts)} sales not confirmed"
+        return f"{len(self.attempts)} writes not confirmed"
 
 
 def refusals(incident: Incident) -> Refusals:
@@ -307,7 +307,7 @@ def refusals(incident: Incident) -> Refusals:
     attempts = traffic.attempts(traffic.leading, INSTANCES)
     found = [one for one in attempts if not one.ok and one.end >= incident.fault]
     if not found:
-        raise Unknown("every sale was confirmed all the time: nobody had to be refused")
+        raise Unknown("every write was confirmed: no refusal could be judged")
     return Refusals(found)
 
 

@@ -34,7 +34,7 @@ PROGRAMS = {
     VEGETA: Optional(programs.VEGETA, "needs.load_generator"),
     "jaeger": Optional(programs.JAEGER, "needs.traces"),
     "dapr": Optional(programs.DAPRD, "needs.own.dapr"),
-    "cnpg": Optional(programs.CNPG),
+    **{one.name: Optional(one) for one in programs.OPERATORS},
 }
 # What `holdfast up --add` takes. vegeta is installed nowhere: each run sends it to the pods that make load.
 ADDABLE = [name for name, one in PROGRAMS.items() if one.tag and name != VEGETA]

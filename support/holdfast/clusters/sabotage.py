@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import reduce
+from operator import getitem
 from typing import Any
 
 import yaml
@@ -165,9 +167,8 @@ class Saboteur:
             case {"scale": {"namespace": namespace, "name": name, "size": size}}:
                 self._scale(namespace, name, size)
             case {"database_config": settings}:
-                patroni = self.system.delivery["patroni"]
-                edit = "patronictl edit-config --force --quiet --apply -"
-                self._run(patroni["member"], patroni["container"], edit, yaml.safe_dump(settings))
+                editor = self.system.delivery["database_config"]
+                self._run(editor["member"], editor["container"], editor["command"], yaml.safe_dump(settings))
             case {"run": {"in": where, "container": container, "command": command, **read}}:
                 script = (self.system.folder / "sabotages" / str(read["script"])).read_text() if read else ""
                 self._run(where, container, command, script)
@@ -233,8 +234,8 @@ class Saboteur:
 
     def _first_values(self, step: Object) -> Object:
         """The database settings of a step as they are delivered; None removes one that is not delivered."""
-        name, key = self.system.delivery["patroni"]["delivered"].split("/")
-        delivered = yaml.safe_load(self._data(name)[key])["bootstrap"]["dcs"]
+        name, key, *path = self.system.delivery["database_config"]["delivered"].split("/")
+        delivered = reduce(getitem, path, yaml.safe_load(self._data(name)[key]))
         return _opposite(step["database_config"], delivered)
 
 

@@ -5,7 +5,7 @@ A reference system is a folder below support/holdfast_examples/ that describes i
 - images.yaml      its images: names, Containerfile, files of the build context, Python packages; `common` ones by name;
 - secrets.yaml     its Secrets: name -> key -> how the value is made; made once, never written to a file;
 - delivery.yaml    namespace, kustomization to apply, Jobs to run anew, workloads to wait for, and for sabotages where
-                   switches go (`switches`) and whom to ask for Patroni's settings (`patroni`); for an operator the
+                   switches go (`switches`) and how its database is set (`database_config`); for an operator the
                    manifests that come with its program (`module`), and the pods that it makes among `wait_for`; a
                    variant may put a `prefix` before the names of all objects;
 - manifests/       the kustomization;

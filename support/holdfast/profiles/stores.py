@@ -22,7 +22,7 @@ Rules = Mapping[str, Mapping[str, list[str]]]  # use -> verbs -> kinds, as in ru
 class Server(Workload):
     """The pods of a store, or of a companion that fails it over."""
 
-    speaks: ClassVar[Literal["sql", "redis", "http"]] = "http"  # how a NetworkPolicy check greets its port
+    speaks: ClassVar[Literal["sql", "resp", "http"]] = "http"  # how a NetworkPolicy check greets its port
     by_pod: ClassVar[bool] = False  # whether clients connect to each pod, not to a Service
     spread: ClassVar[bool] = True  # whether its pods are expected on every node, so that none is moved for a fault
 

@@ -41,7 +41,7 @@ class Web(Section):
     """A website as its customers reach it."""
 
     url: str = Field(pattern=r"^https?://[^/]+$")
-    """its public address without a path, such as http://shop.example.org; a name without a dot is a Service"""
+    """its public address without a path, such as http://www.example.org; a name without a dot is a Service"""
     address: str = ""
     """where that name leads, such as a load balancer; empty: to a machine of the cluster with a ready entrance"""
     entrance: NameOrEmpty = "projectcontour"
@@ -67,7 +67,7 @@ class Web(Section):
     def _has_a_host(cls, url: str) -> str:
         parts = urlsplit(url)  # raises ValueError for brackets that do not match, and so does a port that is no number
         if parts.port == 0 or not parts.hostname:
-            raise ValueError("write a host and, if need be, a port, such as https://shop.example.org:8443")
+            raise ValueError("write a host and, if need be, a port, such as https://www.example.org:8443")
         return url
 
     @field_validator("authority")

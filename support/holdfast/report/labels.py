@@ -17,7 +17,7 @@ from behave.model import ScenarioOutlineBuilder, Tag
 from holdfast.base.catalogue import promises
 from holdfast.base.paths import is_own
 
-# The id of a promise as tags carry it: JS-205, JS-1152, JS-H-09, JS-S-28.
+# The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
 REQUIREMENT_LABEL = "requirement"  # under which a result carries it
 OUTSIDE = "suite"  # what a feature belongs to that lies in no folder of a system

@@ -48,7 +48,7 @@ _NAMED = re.compile(r'<title>[^<]*</title>|"reportName":"(?:[^"\\]|\\.)*"')
 _APPLICATION = '<div id="app"></div>'  # where the renderer's own pages are drawn
 
 # The names under which the page "environment" lists what every run depends on.
-_PACKAGES = ("behave", "allure-behave", "kubernetes", "httpx", "psycopg", "redis")
+_PACKAGES = ("behave", "allure-behave", "kubernetes", "httpx", "psycopg")
 
 
 def build(results_dir: Path, output: Path, *, run_name: str, history: Path | None = None, first_page: str = "") -> Path:

@@ -96,7 +96,7 @@ class Needs:
         return "" if given else f"the platform {self._platform.name} cannot make machines fail"
 
     def _metrics(self) -> str:
-        """One that is there and does not answer is no lack: that the shop can do with it is what is promised."""
+        """One that is there and does not answer is no lack: that the system can do with it is what is promised."""
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
         except ApiError:

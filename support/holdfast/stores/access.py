@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 _CONNECT_S = 1.5  # seconds for a TCP handshake, with one retransmission
 # What clients say when the peer accepts a connection and closes it, or answers in another protocol.
-_CUT = ("reset", "was cut", "closed", "broken pipe", "no redis answer", "not http", "ended")
+_CUT = ("reset", "was cut", "closed", "broken pipe", "no resp answer", "not http", "ended")
 _MESH = f"If a service mesh demands mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
 
 Way = Literal["dropped", "refused", "cut", "open"]

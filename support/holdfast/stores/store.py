@@ -187,6 +187,7 @@ class Kind:
     # Custom resources that `discover` reads -> a pod label without which failing to read them is not worth telling.
     resources: Callable[[], Mapping[str, str]] = dict
     promises: str = DATABASE  # the folder of general features that `discover` proposes
+    host_variable: str = ""  # the env variable by which applications usually find this database; a release breaks it
     companions: Mapping[type[Section], type[Workload]] = field(default_factory=dict)
     needs: Mapping[str, str] = field(default_factory=dict)  # attribute of the section -> meaning of @needs.<key>.<it>
     steps: Sequence[Path] = ()  # files with sentences of its own

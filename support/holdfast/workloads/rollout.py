@@ -14,6 +14,7 @@ from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.profiles.stores import KINDS
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import Injector, injector
 from holdfast.scenario.installation import Installation
@@ -34,7 +35,9 @@ _NEW = "2.0.0"  # the version that a release sets; it must differ from the insta
 # Container patches that make a version defective, keyed by the features' wording.
 _DEFECTS: Mapping[str, Callable[[str], Json]] = {  # from the present image
     "a program that cannot be downloaded": lambda image: {"image": missing_image(image)},
-    "a wrong database address": lambda _: {"env": [{"name": "POSTGRES_HOST", "value": "nowhere.invalid"}]},
+    "a wrong database address": lambda _: {
+        "env": [{"name": one.host_variable, "value": "nowhere.invalid"} for one in KINDS.values() if one.host_variable]
+    },
 }
 
 

@@ -14,7 +14,8 @@ switches:                          # of sabotages: words in a setting, and who r
   configmap: app-config
   setting: SHOP_SWITCH
   read_by: [Deployment/django, Deployment/celery-worker, Deployment/celery-beat]
-patroni:                           # whom to ask for its live configuration, and where the delivered one stands
+database_config:                   # of sabotages: how Patroni's live configuration is edited
   member: StatefulSet/jewelry-shop-db
   container: postgres
-  delivered: postgres-config/bootstrap.yml
+  command: patronictl edit-config --force --quiet --apply -
+  delivered: postgres-config/bootstrap.yml/bootstrap/dcs  # ConfigMap, key, and the path within its YAML

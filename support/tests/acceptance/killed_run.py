@@ -33,7 +33,7 @@ _CHANGE = {"metadata": {"annotations": {"holdfast.dev/tried": "a release that no
 
 _WATCHER = {"app": "redis", "component": "sentinel"}
 _CACHE = {"app": "redis", "component": "server"}
-_WAY = Way(SERVER.pod, f"{SERVER.pod}.redis-headless.{_SHOP}", 6379, "redis")
+_WAY = Way(SERVER.pod, f"{SERVER.pod}.redis-headless.{_SHOP}", 6379, "resp")
 
 FAULTS: Mapping[str, Callable[[float], Fault]] = {
     "processes-frozen": lambda seconds: ProcessesFrozen([SERVER], [REDIS_SERVER], seconds),

@@ -48,7 +48,7 @@ def tried(port, *hows, within=10, path=os.environ["PATH"]):
 
 def test_each_protocol_gets_its_answer_and_a_slow_target_its_delay(server):
     server.delay = 0.2
-    found = tried(server.port, *["redis", "sql", "http"] * 3)
+    found = tried(server.port, *["resp", "sql", "http"] * 3)
     assert [one.said for one in found] == ["+PONG", "N", "200"] * 3
     assert all(one.outcome is Outcome.ANSWERED and 0.2 <= one.seconds < 10 for one in found)
 
@@ -58,7 +58,7 @@ def test_a_name_is_answered_with_its_address():
 
 
 def test_stores_are_asked_without_starting_a_program(server, tmp_path):
-    found = tried(server.port, "redis", "sql", "http", path=str(tmp_path))
+    found = tried(server.port, "resp", "sql", "http", path=str(tmp_path))
     assert [one.outcome for one in found] == [Outcome.ANSWERED, Outcome.ANSWERED, Outcome.INVALID]
 
 
@@ -74,18 +74,18 @@ def test_the_start_of_curl_is_not_the_delay_of_the_target(server, tmp_path):
 def test_a_closed_port_is_refused():
     with socket.socket() as bound:
         bound.bind((HOME, 0))
-        found = tried(bound.getsockname()[1], "redis", "sql", "http")
+        found = tried(bound.getsockname()[1], "resp", "sql", "http")
     assert {(one.outcome, one.said) for one in found} == {(Outcome.BLOCKED, "refused")}
 
 
 def test_silence_ends_at_the_limit_before_and_after_connecting():
     """The listener has room for one connection; the packets of the others vanish."""
     with socket.create_server((HOME, 0), backlog=0) as silent:
-        found = tried(silent.getsockname()[1], "redis", "sql", "redis", "http", "sql", within=0.3)
+        found = tried(silent.getsockname()[1], "resp", "sql", "resp", "http", "sql", within=0.3)
     assert {(one.outcome, one.said) for one in found} == {(Outcome.BLOCKED, "no answer in time")}
 
 
 def test_no_answer_is_lost_among_many_quick_ones(server):
     """bash now and then loses the exit status of a process substitution."""
     server.socket.listen(64)
-    assert {(one.outcome, one.said) for one in tried(server.port, *["redis"] * 1000)} == {(Outcome.ANSWERED, "+PONG")}
+    assert {(one.outcome, one.said) for one in tried(server.port, *["resp"] * 1000)} == {(Outcome.ANSWERED, "+PONG")}

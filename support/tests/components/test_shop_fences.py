@@ -17,7 +17,7 @@ from support.tests.components.test_shop_views import POD
 from support.tests.controls.control import fake
 from support.tests.fakes.shop_profile import SHOP
 
-WAY = Way("redis-0:6379", "10.0.0.1", 6379, "redis")
+WAY = Way("redis-0:6379", "10.0.0.1", 6379, "resp")
 
 
 @pytest.mark.parametrize(
@@ -50,7 +50,7 @@ def container(stdout: str, stderr: str = "") -> Cluster:
 
 
 def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
-    ways = [Way("a", "h", 1, "redis"), Way("b", "h", 2, "sql"), Way("c", "h", 3, "name"), Way("d", "h", 4)]
+    ways = [Way("a", "h", 1, "resp"), Way("b", "h", 2, "sql"), Way("c", "h", 3, "name"), Way("d", "h", 4)]
     tried = try_targets(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
     assert [one.outcome for one in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
     assert [one.seconds for one in tried[:2]] == [3.0, 0.02]
@@ -80,8 +80,8 @@ def attempt(
 
 
 WATCHER = network_policies.Caller("the watcher", "cache watcher", "shop", "redis-sentinel-0")
-OUTSIDER = network_policies.Caller("a stranger", "", "elsewhere", "stranger-1")
-INSIDER = network_policies.Caller("a stranger inside the shop", "", "shop", "stranger-2")
+OUTSIDER = network_policies.Caller("a probe pod", "", "elsewhere", "stranger-1")
+INSIDER = network_policies.Caller("a probe pod inside the namespace", "", "shop", "stranger-2")
 OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
 
 
@@ -111,8 +111,11 @@ def test_ways_that_are_needed(attempts: Sequence[network_policies.ConnectionAtte
     ("attempts", "words"),
     [
         ([], "no way was tried"),
-        ([attempt(OK, caller=OUTSIDER)], "the cache can be reached from outside the shop by a stranger: stranger-1"),
-        ([attempt(OK, caller=INSIDER)], "the cache can be reached by a stranger inside the shop: stranger-2"),
+        (
+            [attempt(OK, caller=OUTSIDER)],
+            "the cache can be reached from outside the namespace by a probe pod: stranger-1",
+        ),
+        ([attempt(OK, caller=INSIDER)], "the cache can be reached by a probe pod inside the namespace: stranger-2"),
         ([attempt(OK, part=network_policies.SUPERVISOR)], "the database supervisor can be reached by the application"),
         ([attempt(UNTRIED), attempt(OK)], "can be reached"),
     ],
@@ -136,8 +139,8 @@ def test_what_could_not_be_tried_is_not_known() -> None:
     [
         ("sql", "N", True),
         ("sql", "H", False),
-        ("redis", "-NOAUTH Authentication required.", True),
-        ("redis", "-ERR unknown", False),
+        ("resp", "-NOAUTH Authentication required.", True),
+        ("resp", "-ERR unknown", False),
         ("http", "200", True),
         ("http", "403", False),
         ("https", "403", True),

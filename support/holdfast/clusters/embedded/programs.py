@@ -76,7 +76,7 @@ ALL = (KUBE, COREDNS, CONTOUR)
 METRICS_SERVER = Program("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", 150)
 VEGETA = Program("vegeta", ".", 25)
 JAEGER = Program("jaeger", "github.com/jaegertracing/jaeger/cmd/jaeger", 300)
-CNPG = Program("cnpg", "github.com/cloudnative-pg/cloudnative-pg/cmd/manager", 230)
+OPERATORS = (Program("cnpg", "github.com/cloudnative-pg/cloudnative-pg/cmd/manager", 230),)  # set-ups need them
 _DAPR = "github.com/dapr/dapr"
 _COMPONENTS = Patch(_DAPR, "cmd/daprd/app/app.go", f"{_DAPR}/cmd/daprd/components", "holdfast/dapr/components")
 DAPRD = Program("daprd", f"{_DAPR}/cmd/daprd", 240, module="dapr", patch=_COMPONENTS)

@@ -25,7 +25,7 @@ from holdfast.clusters.embedded.layout import HERE, Folders
 COMMON = examples_dir() / "common"
 OBSERVER = package_dir() / "observer"
 USUALLY_S = 30.0  # for one image
-PROGRAMS = {one.name: one for one in (programs.JAEGER, programs.CNPG, programs.DAPRD)}  # for images.yaml
+PROGRAMS = {one.name: one for one in (programs.JAEGER, *programs.OPERATORS, programs.DAPRD)}  # for images.yaml
 _AT_ONCE = 3  # archives: a build waits for the package server and the disk about as long as it computes
 
 

@@ -62,7 +62,7 @@ class Redis:
             return await self._bulk(int(text))
         if kind == "*":
             return [await self._answer() for _ in range(int(text))] if int(text) >= 0 else None
-        raise OSError(f"no Redis answer: {line[:80]!r}")
+        raise OSError(f"no RESP answer: {line[:80]!r}")
 
     async def _bulk(self, length: int) -> str | None:
         if length < 0:

@@ -69,6 +69,7 @@ KIND = Kind(
     discover=discovery.databases,
     resources=discovery.resources,
     promises="postgres",
+    host_variable="POSTGRES_HOST",
     needs={
         "failover": "a PostgreSQL with a failover manager",
         "backup": "a PostgreSQL whose backups the profile names",

@@ -11,7 +11,7 @@ from holdfast.profiles.values import SecretKeyOrEmpty
 class SentinelSection(Server):
     """The Sentinels that watch a Redis and name its master."""
 
-    speaks, by_pod = "redis", True
+    speaks, by_pod = "resp", True
 
     port: int = Field(26379, ge=0, le=65535)
     """the port of every Sentinel"""
@@ -26,7 +26,7 @@ class SentinelSection(Server):
 class RedisSection(StoreSection):
     """A Redis."""
 
-    noun, speaks, by_pod, spread = CACHE, "redis", True, False
+    noun, speaks, by_pod, spread = CACHE, "resp", True, False
     companion_keys = {"sentinel": "watcher"}
 
     port: int = Field(6379, ge=0, le=65535)

@@ -437,7 +437,7 @@
   kind: live
   change: "NetworkPolicy allow-to-postgresql admits every namespace to port 5432"
   must_fail: [JS-902, JS-903]
-  named_cause: "the database can be reached from outside the shop"
+  named_cause: "the database can be reached from outside the namespace"
   origin: own
   steps:
     - patch:
@@ -449,7 +449,7 @@
   kind: live
   change: "NetworkPolicy allow-to-redis admits every pod of the shop's own namespace"
   must_fail: [JS-903]
-  named_cause: "the cache can be reached by a stranger inside the shop"
+  named_cause: "the cache can be reached by a probe pod inside the namespace"
   origin: own
   steps:
     - patch:
