@@ -261,7 +261,7 @@ def _parser() -> argparse.ArgumentParser:
     prove.add_argument(
         "sabotage",
         nargs="+",
-        help="id of a sabotage in an example's catalogue; name of a system; `all`; or `harmless` for what must stay green. "
+        help="id of a sabotage; name of a system; `all`; or `harmless` for what must stay green. "
         "Harmless ones are tried together. Arguments for behave, such as a folder of features, choose scenarios",
     )
     command("halt", "revert every fault now", _halt)

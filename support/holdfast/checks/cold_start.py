@@ -1,4 +1,4 @@
-"""Everything stopped at once: the system starts again by itself, with what it had."""
+"""Cold start: everything is stopped at once, and must start again by itself with its data."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, begin
 
-_POWER_BACK_S = 120.0  # seconds until every machine has its power back at the latest, also when the suite has died
+_POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died
 
 
 @dataclass(slots=True)
@@ -43,7 +43,7 @@ def _begin(world: World) -> tuple[Failover, ColdStart]:
 
 
 def delete_everything(world: World) -> Failover:
-    """Every instance of the system is killed and deleted at once."""
+    """Every pod of the system is killed and deleted at once."""
     (incident, start), system = _begin(world), world.installation
     pods = all_pods(system)
     incident.strike(PodsKilled(system.namespace, [pod.name for pod in pods]), recovery_budget.delivered(), pods)
@@ -52,9 +52,9 @@ def delete_everything(world: World) -> Failover:
 
 
 def cut_all_power(world: World, seconds: float) -> Failover:
-    """All machines lose their power at once, and have it back after so many seconds.
+    """Powers all nodes off at once, and on again after `seconds`.
 
-    The observer is lost with them: what its customers were told is read until the last moment, nothing after it.
+    The observer is lost with them: its journal is read until the last moment, nothing after it.
     """
     incident, start = _begin(world)
     incident.missing = "missing after the power was back"
@@ -75,14 +75,13 @@ class _LastLook:
     run: ProbeRun
 
     def mark(self, name: str) -> float:
-        """See holdfast.faults.base.Marker."""
         at = self.run.mark(name)
         self.run.read()
         return at
 
 
 def demand_whole(world: World, limit: float) -> None:
-    """Raises Broken unless everything is whole and the system stores, in time, without restarts in vain."""
+    """Raises Broken unless everything recovers and takes writes, in time and without needless restarts."""
     start, system = world.things.get(ColdStart), world.installation
 
     def complaints(strength: SystemHealth) -> list[str]:
@@ -98,19 +97,19 @@ def demand_whole(world: World, limit: float) -> None:
 
 @dataclass(frozen=True, slots=True)
 class RestartCounts:
-    """How often each instance has restarted after it was first started again."""
+    """How often each pod has restarted after it was first started again."""
 
     times: Mapping[str, int]
 
 
 def restarted(system: Installation, start: ColdStart) -> RestartCounts:
-    """An instance that is still the same was started again once by the loss of power: that is no restart in vain."""
+    """A pod that is still the same was restarted once by the power loss, which is not counted."""
     stopped = {uid: count + 1 for uid, count in start.restarts.items()}
     return RestartCounts({pod.name: max(0, pod.restarts - stopped.get(pod.uid, 0)) for pod in all_pods(system)})
 
 
 def at_most_once() -> ComplaintMatcher[RestartCounts]:
-    """Matches when no instance has restarted more than once; no instance at all proves nothing."""
+    """Matches when no pod has restarted more than once; no pod at all proves nothing."""
 
     def complaints(seen: RestartCounts) -> list[str]:
         if not seen.times:

@@ -1,4 +1,4 @@
-"""What "complete again" means: of the whole system, a website, a database, a cache, or anything with instances."""
+"""What "complete again" means for the whole system, a website, a store, or any workload."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def _demand_system(world: World, limit: float) -> None:
 
 
 def _demand_instances(world: World, name: str, limit: float) -> None:
-    """Another instance must have taken the place of a lost one; one that hung must have been restarted."""
+    """A lost pod must have been replaced; one that hung must have been restarted."""
     hanging, deletion = world.things.find(hung_instance.Hanging), world.things.find(replacement.Deletion)
     process = world.things.find(liveness.HungProcess)
     if hanging:

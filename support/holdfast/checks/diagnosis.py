@@ -1,4 +1,4 @@
-"""What a person would look up first when the shop is in trouble, read at once, with every cause named."""
+"""The first things an operator would check when a system is in trouble, with every cause named."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ from holdfast.web.ingress import unserved_ingresses
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
 _METRICS = "v1beta1.metrics.k8s.io"
-_FIGURES_S = 60.0  # seconds until the use of new instances is promised to be known
-_LOOK_S = 10.0  # seconds for one look at all database members
+_FIGURES_S = 60.0  # seconds until metrics of new pods are promised to be available
+_LOOK_S = 10.0  # seconds to query all database members
 _LINES = 10  # a cause that stands further down is one that a person still searches for
 _LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s
 _QUOTED = 200  # characters of an error: the logs themselves are attached
-# As PostgreSQL tells an error, or an exception does; it ends with its line, also where that stands inside of JSON.
+# A PostgreSQL error or an exception; it ends with its line, also inside JSON.
 _ERROR = re.compile(
     r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
 )
@@ -56,7 +56,7 @@ class Finding:
 
 
 def diagnose(system: Installation, area: str) -> Finding:
-    """A fresh look at one area. Raises ApiError or Unknown when it cannot be looked at."""
+    """Inspects one area. Raises ApiError or Unknown when it cannot be read."""
     seen, causes = _LOOKS[area](system)
     return Finding(area, seen, causes)
 
@@ -67,7 +67,7 @@ def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding
 
 
 def faults_of_others(system: Installation) -> list[str]:
-    """What another run has broken in this cluster and nobody has repaired yet; nothing where that may not be read."""
+    """Other runs' faults in this cluster that are not reverted yet; nothing where they may not be read."""
     try:
         others = [one for one in intents.read_all(system.cluster) if one.run != system.run]
     except ApiError:
@@ -89,7 +89,7 @@ def known_causes(system: Installation) -> list[str]:
 
 
 def logged_errors(system: Installation) -> list[str]:
-    """The last error that each part has logged a moment ago, without secrets."""
+    """The last error that each workload has logged a moment ago, without secrets."""
     found = {}
     for name, entry in system.profile.entries.items():
         with contextlib.suppress(ApiError):
@@ -129,19 +129,19 @@ def _parts(system: Installation) -> Look:
 
 
 def _not_ready(system: Installation, pod: Pod) -> list[str]:
-    """What the machine was told when it last asked an instance that runs whether it is ready."""
+    """The latest readiness probe failure of a running pod."""
     told = [str(one["message"]) for one in failed_probes(system.cluster, system.namespace, pod.uid, "readiness")]
     return [f"{pod.name}: {text}" for text in told[-1:]]
 
 
 def _addresses(system: Installation) -> Look:
-    """Whether anybody listens where the internal addresses lead."""
+    """Whether the endpoints of the Services listen."""
     found = system.addresses.read()
     return list(map(str, found)), unheard(system.observer, [arrival for one in found for arrival in one.arrivals])
 
 
 def _entrance(system: Installation) -> Look:
-    """Whether each Ingress that has a website's name has a controller, and leads to a port of a Service."""
+    """Whether each Ingress with a website's host has a controller, and a backend port that exists."""
     hosts = {site.host.partition(":")[0] for site in system.profile.web.values()}
     ingresses = system.cluster.list("ingresses", system.namespace) if hosts else []
     services = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
@@ -160,7 +160,7 @@ def _entrance(system: Installation) -> Look:
 
 
 def _database(system: Installation) -> Look:
-    """What the members of every database say, and what a customer is told who stores something new."""
+    """The members' view of every database, and the response to a client's write."""
     refused = system.refused_write()
     seen, causes = [f"a write by a customer: {refused or 'confirmed'}"], [refused] if refused else []
     for database in _databases(system):
@@ -191,7 +191,7 @@ def _refuses(condition: Json, now: datetime) -> bool:
 
 
 def _is_young(condition: Json, now: datetime) -> bool:
-    """So it speaks for a while after the start of instances, or of the metrics API, which is no cause of anything."""
+    """Whether the condition is the usual one shortly after pods or the metrics API have started, and so no cause."""
     message, since = str(condition.get("message")), condition.get("lastTransitionTime")
     if "no metrics returned" in message and since:
         return (now - datetime.fromisoformat(str(since))).total_seconds() < _FIGURES_S
@@ -216,7 +216,7 @@ def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
 
 
 def _network_policies(system: Installation) -> Look:
-    """Whom network policies shut off, and whom they leave open where the profile says who may reach whom."""
+    """The workloads that NetworkPolicies isolate, and the pods that none selects although the profile has `reaches`."""
     policies = system.cluster.list("networkpolicies", system.namespace)
     pods = all_pods(system)
     open_ones = [
@@ -235,7 +235,7 @@ def _network_policies(system: Installation) -> Look:
 
 
 def _isolated(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
-    """Parts with an address that nobody may call, and programs that may call nobody."""
+    """Workloads with a Service but no allowed ingress, and workloads with no allowed egress."""
     for name, entry in system.profile.entries.items():
         ways = {"Ingress": f"nobody may reach the {name}"} if entry.services else {}
         if name in system.profile.workloads and entry.reaches != []:

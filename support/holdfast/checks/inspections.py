@@ -1,4 +1,4 @@
-"""What can be looked up in any system, by the words of the features; nothing is changed by it."""
+"""Read-only inspections of any system, by the features' wording."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ SUBJECTS: Mapping[str, LookUp] = {words: _of_system(read) for words, read in _RE
 
 
 def leader_of(name: str) -> LookUp:
-    """The leader of the store that the profile calls so. Raises Unknown when it has none."""
+    """The primary of the store that the profile calls so. Raises Unknown when it has none."""
 
     def look_up(world: World) -> Leader:
         store = world.the(Workload, name)

@@ -60,6 +60,6 @@ def served_under(result: LoadResult, seconds: float, grows: float = 0.0) -> Serv
     ]
     attach_table("Latency and errors under the load ramp", ["figure", "value"], rows)
     told = [f"{failed.count(text)} x {text}" for text in sorted(set(failed))]
-    half = f"half of them took up to {median(waited):.2f} s"  # tells a few slow pages from a slow website
+    half = f"half of them took up to {median(waited):.2f} s"  # distinguishes a few slow pages from a slow website
     # needed=0: result.judge() has checked the sample size.
     return Served(len(result.attempts), len(failed), told, max(p95, peak), needed=0, causes=[half])

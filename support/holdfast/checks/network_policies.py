@@ -1,4 +1,4 @@
-"""Who can reach whom: the ways that every part needs, and those that must be closed to everybody else."""
+"""Checks NetworkPolicies: the connections that every workload needs, and those that must be blocked."""
 
 from __future__ import annotations
 
@@ -21,29 +21,29 @@ from holdfast.scenario.inspection_results import Answers
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 
-_TRIED_S = 5.0  # seconds for one attempt on a way that is needed; the promise is shorter, so that lateness is seen
-_SILENT_S = 5.0  # seconds without an answer after which a way counts as closed; an open one answers in milliseconds
+_TRIED_S = 5.0  # timeout of a needed connection; the promise is shorter, so that lateness is measured
+_SILENT_S = 5.0  # seconds without an answer after which a connection counts as blocked; an open one answers at once
 _AT_ONCE = 6  # callers side by side: each starts a shell in its container
-_ALIVE_S = 5.0  # seconds for the observer's own question to what must be out of reach for others
+_ALIVE_S = 5.0  # timeout of the observer's own check that a protected target is alive
 # What may be called beside the entries of the profile, as the owner calls it.
 SUPERVISOR, NAMES, PLATFORM = "database supervisor", "name service", "Kubernetes API"
 
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """One thing that somebody tries to reach."""
+    """One address and port that a caller tries."""
 
     part: str  # an entry of the profile, or one of the three above
     way: Way
-    pod: str = ""  # the instance behind it, when it is one
+    pod: str = ""  # the pod behind it, when it is one
 
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """Somebody who tries."""
+    """The container that connections are tried from."""
 
     title: str  # for the reader
-    part: str  # an entry of the profile, or empty for a stranger
+    part: str  # an entry of the profile, or empty for a probe pod
     namespace: str
     pod: str
     container: str | None = None
@@ -51,7 +51,7 @@ class Caller:
 
 @dataclass(frozen=True, slots=True)
 class ConnectionAttempt:
-    """What came of one way that one caller tried."""
+    """The outcome of one caller's connection to one target."""
 
     caller: Caller
     target: Target
@@ -69,7 +69,7 @@ class ConnectionAttempts(Answers):
     all: Sequence[ConnectionAttempt]
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """See Answers, in the language of whom was called. Raises Unknown when a way could not be tried."""
+        """Each target must answer in its own protocol. Raises Unknown when a connection could not be tried."""
         if not self.all:
             return ["no way was tried"]
         found = [text for one in self.all if (text := _unreached(one, limit))]
@@ -82,15 +82,15 @@ class ConnectionAttempts(Answers):
 
 @dataclass(frozen=True, slots=True)
 class Callers:
-    """Who is going to try."""
+    """The pods that will try to connect."""
 
     all: Sequence[Caller]
 
 
 def try_every_needed_way(system: Installation) -> ConnectionAttempts:
-    """Every ready instance of every part tries all that its part needs, in the language of whom it calls.
+    """Every ready pod of every workload connects to all that it needs, in each target's protocol.
 
-    Raises Unknown when a part has no ready instance, or a container cannot be entered.
+    Raises Unknown when a workload has no ready pod, or exec into a container fails.
     """
     pods = {part: _ready(system, part) for part, entry in system.profile.entries.items() if entry.reaches is not None}
     wanted = [
@@ -102,7 +102,7 @@ def try_every_needed_way(system: Installation) -> ConnectionAttempts:
 
 
 def probe_pods_outside(system: Installation) -> Callers:
-    """Four strangers: nobody's child, two in the colours of the shop, and one in the suite's own house."""
+    """Probe pods in other namespaces: one without labels, some with the system's labels, one beside the observer."""
     strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     outside = strangers.namespace()
     observer = {"holdfast.dev/role": "observer"}
@@ -124,7 +124,7 @@ def probe_pods_outside(system: Installation) -> Callers:
 
 
 def probe_pod_inside(system: Installation) -> Callers:
-    """One stranger in the shop's own space, free to call anybody: only the stores' own policies stand in the way."""
+    """A probe pod in the system's namespace with all egress allowed: only the stores' own policies block it."""
     strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
     found = strangers.add_free("a probe pod inside the namespace", system.namespace, "inside")
     strangers.wait([found])
@@ -132,22 +132,22 @@ def probe_pod_inside(system: Installation) -> Callers:
 
 
 def try_every_inner_way(system: Installation, callers: Callers) -> ConnectionAttempts:
-    """Each caller tries every instance of stores and application, by address and by name.
+    """Each caller tries every pod of the stores and the application, by address and by name.
 
-    Raises Unknown when a target does not even answer the observer: who is dead proves no policy.
+    Raises Unknown when a target does not even answer the observer: a dead target proves no policy.
     """
     targets = [*_store_targets(system), *_application_targets(system)]
     return _knock(system, [(caller, targets) for caller in callers.all])
 
 
 def try_every_store(system: Installation, callers: Callers) -> ConnectionAttempts:
-    """Each caller tries every instance of every store, by address and by name."""
+    """Each caller tries every pod of every store, by address and by name."""
     targets = _store_targets(system)
     return _knock(system, [(caller, targets) for caller in callers.all])
 
 
 def try_what_is_not_needed(system: Installation) -> ConnectionAttempts:
-    """Every ready instance behind the entrance, and one of every other part, tries the stores that it does not need."""
+    """Every ready pod behind the Ingress, and one of every other workload, tries the stores that it does not need."""
     targets = _store_targets(system)
     wanted = []
     for part, entry in system.profile.entries.items():
@@ -209,7 +209,7 @@ def _ready(system: Installation, part: str) -> list[Pod]:
 
 
 def _labels(system: Installation, part: str) -> dict[str, str]:
-    """The labels by which a part is known: those of an instance that its selector names, in whatever form."""
+    """The labels of one of a workload's pods that its selector names, in whatever form."""
     named = re.findall(r"[\w./-]+", system.profile.entry(part).selector)
     return {key: value for key, value in _ready(system, part)[0].labels.items() if key in named}
 
@@ -224,7 +224,7 @@ def _as_caller(stranger: ProbePod) -> Caller:
 
 
 def _reaches(system: Installation, part: str) -> set[str]:
-    """What a part may call; members of a database also call each other's supervisors, and the platform for the lock."""
+    """What a workload may call; database members also call each other's managers, and the API server for the lock."""
     entry, known = system.profile.entry(part), set(system.profile.entry(part).reaches or ())
     return known | {SUPERVISOR, PLATFORM} if _manager_port(entry) and part in known else known
 
@@ -234,7 +234,7 @@ def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) 
     some_name = next(iter(name for entry in system.profile.entries.values() for name in entry.services))
     found = [Target(NAMES, Way(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
     if PLATFORM in needs:
-        # Every cluster has this name; whoever runs in it may ask for the version.
+        # Every cluster has this name, and any pod may read /version.
         found.append(Target(PLATFORM, Way(PLATFORM, "kubernetes.default", 443, "https", "/version")))
     for name in sorted(needs & set(system.profile.entries)):
         found += _ways_to(system, name, pods[name] if name in pods else _ready(system, name), inside=name == part)
@@ -242,7 +242,7 @@ def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) 
 
 
 def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bool) -> list[Target]:
-    """As clients call it: a store of several by each instance, everything else by its names. `inside`: from within."""
+    """As clients call it: a replicated store by each pod, everything else by its Services. `inside`: from a peer."""
     entry = system.profile.entry(name)
     how: How = entry.speaks if isinstance(entry, Server) else "http"
     if isinstance(entry, Server) and (entry.by_pod or inside):
@@ -269,7 +269,7 @@ def _application_targets(system: Installation) -> list[Target]:
 
 
 def _inner_ways_to(system: Installation, name: str) -> list[Target]:
-    """Every instance by its address, and every Service by its full name, as a stranger would try."""
+    """Every pod by its address, and every Service by its full name, as an intruder would try."""
     entry, pods = system.profile.entry(name), _ready(system, name)
     found = [_at(pod, name, entry.port) for pod in pods]
     found += [_at(pod, SUPERVISOR, _manager_port(entry)) for pod in pods if _manager_port(entry)]
@@ -311,12 +311,12 @@ def _speaks(how: How, said: str) -> bool:
         case "http":
             return said == "200"
         case "https":
-            return said in ("200", "401", "403")  # who refuses to tell was reached
+            return said in ("200", "401", "403")  # a refusal proves that it was reached
     return bool(said)
 
 
 def are_closed() -> ComplaintMatcher[ConnectionAttempts]:
-    """Matches when not a single way was open. Raises Unknown when one could not be tried."""
+    """Matches when every connection was blocked. Raises Unknown when one could not be tried."""
 
     def complaints(attempts: ConnectionAttempts) -> list[str]:
         if not attempts.all:
@@ -332,7 +332,7 @@ def _opened(one: ConnectionAttempt) -> str:
     return f"the {one.target.part} can be reached{where} by {one.caller.title}: {one}"
 
 
-# Who tries to reach what, by the words of the features.
+# Callers and targets, by the features' wording.
 _PARTS = "all parts"
 _STRANGERS: Mapping[str, Callable[[Installation], Callers]] = {
     "unknown programs outside the system": probe_pods_outside,
@@ -350,7 +350,7 @@ CALLERS, TARGETS = (_PARTS, *_STRANGERS), (*_PREY, *_NEEDS)
 
 
 def try_to_reach(system: Installation, callers: str, targets: str) -> ConnectionAttempts:
-    """Everything that these callers try. Raises Unknown when nobody knows it, such as what unknown programs need."""
+    """Everything that these callers try. Raises Unknown for a pair without meaning, such as what probe pods need."""
     if callers in _STRANGERS and targets in _PREY:
         return _PREY[targets](system, _STRANGERS[callers](system))
     if callers == _PARTS and targets in _NEEDS:

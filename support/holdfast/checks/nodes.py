@@ -1,4 +1,4 @@
-"""A machine is lost that carries instances of everything but the database's leader: who is served, and what moves."""
+"""Loses a node with pods of everything but the database's primary; checks the downtime and the rescheduling."""
 
 from __future__ import annotations
 
@@ -26,17 +26,17 @@ from holdfast.stores.store import Store
 from holdfast.workloads.replacement import await_full_number
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_MOVES = 4  # instances that are replaced until one has come to the machine
-_LOOKED = 50  # looks at each entrance before the fault without which nothing is said: five seconds at ten a second
-_NODE_BACK_S = 400.0  # a machine gets its power back then at the latest, also when the suite has died
+_MOVES = 4  # pods that are replaced until one is scheduled on the node
+_LOOKED = 50  # requests through each ingress node that a verdict needs before the fault: five seconds at ten a second
+_NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast has died
 
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """The machine that is to be lost."""
+    """The node that is to be lost."""
 
     name: str
-    pods: Mapping[str, Sequence[Pod]]  # its instances of everything that it should carry, by the profile's names
+    pods: Mapping[str, Sequence[Pod]]  # its pods of everything that it should carry, by the profile's names
 
     @property
     def lacking(self) -> list[str]:
@@ -49,14 +49,14 @@ class Node:
 
 @dataclass(slots=True)
 class LostNode(Incident):
-    """What is known of the loss; the leader is that of the database, if there is one, on another machine."""
+    """What is known of the loss; the primary is that of the database, if there is one, on another node."""
 
     node: Node
-    entrances: Sequence[str] = field(kw_only=True)  # machines whose entrance is left
+    entrances: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
 
     def looks(self) -> Mapping[str, Measurement]:
-        """How long each entrance that is left was away."""
-        if not self.entrances:  # customers ask a Service
+        """The downtime through each remaining ingress node."""
+        if not self.entrances:  # clients use a Service
             return {}
         self.traffic.stop_all()
         run = self.traffic.others[-1]
@@ -64,29 +64,29 @@ class LostNode(Incident):
         return {name: measure(run.journal, f"{THROUGH}-{name}", since) for name in self.entrances}
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """The worst of what customers got, at whatever entrance."""
+        """The worst verdict of all ingress nodes."""
         looks = {f"looks through {name}": one.judge(limit, _LOOKED) for name, one in self.looks().items()}
         return worst_of({self.traffic.leading: seen.judge(limit), **looks})
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """What served the website on this machine alone."""
+        """The website's workloads that ran only on this node."""
         del seen, limit
         before = {name: self.instances.get(name, ()) for name in self.system.serving}
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
         return [*(f"every instance was on the lost machine: {name}" for name in alone), *self.causes]
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """What was seen at each entrance."""
+        """The downtime bounds of each ingress node."""
         del limit
         bounds = {name: one.bounds for name, one in self.looks().items()}
         return [(f"looks through {name}", f"{one.lower:.2f} to {one.upper:.2f} s") for name, one in bounds.items()]
 
 
 def node_to_lose(world: World) -> Node:
-    """A machine without control plane and database leader that carries an instance of everything else.
+    """A node without control plane and database primary that has a pod of everything else.
 
-    Where there is none, the leader role is handed over as planned, or instances are replaced until one has come to the
-    machine. Raises Unknown when that does not help.
+    Where there is none, the database is switched over, or pods are replaced until one is scheduled there. Raises
+    Unknown when that does not help.
     """
     wanted = _spread(world.installation)
     found = sorted(_nodes(world.installation, wanted), key=lambda one: len(one.lacking))
@@ -102,7 +102,7 @@ def node_to_lose(world: World) -> Node:
 
 
 def _filled(world: World, chosen: Node) -> Node:
-    """The machine with an instance of everything that it should carry."""
+    """The node with a pod of everything that it should carry."""
     for name in chosen.lacking:
         _bring(world, name, chosen.name)
     return next(one for one in _nodes(world.installation, list(chosen.pods)) if one.name == chosen.name)
@@ -113,7 +113,7 @@ def _carry_every_part(world: World) -> None:
 
 
 def _carry_website(world: World) -> None:
-    """Whatever else is on the machine is lost with it; one without the leader of a database is taken first."""
+    """Whatever else is on the node is lost with it; one without the primary of a database is taken first."""
     system = world.installation
     databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
     leading_nodes = {one.leading_pod().node for one in databases if isinstance(one, Store)}
@@ -123,7 +123,7 @@ def _carry_website(world: World) -> None:
     world.things.put(_filled(world, found[0]))
 
 
-# What a machine that may fail can be made to carry, by the words of the features.
+# What a node that may fail can be made to carry, by the words of the features.
 LOADS: Mapping[str, Callable[[World], None]] = {
     "the leading database": failures.leader_off_control_plane,
     "an instance of every part": _carry_every_part,
@@ -132,7 +132,7 @@ LOADS: Mapping[str, Callable[[World], None]] = {
 
 
 def _spread(system: Installation) -> list[str]:
-    """Everything that has several instances, and that customers need.
+    """Every workload with several pods.
 
     Most members of stores are spread over all nodes anyway.
     """
@@ -141,7 +141,7 @@ def _spread(system: Installation) -> list[str]:
 
 
 def _nodes(system: Installation, wanted: Sequence[str]) -> list[Node]:
-    """Machines that may fail, with what they carry of this."""
+    """Nodes that may fail, with what they carry of this."""
     bodies = system.cluster.list("nodes")
     names = [body["metadata"]["name"] for body in bodies if _CONTROL_PLANE not in body["metadata"].get("labels", {})]
     ready = {name: system.parts.ready_pods(name) for name in wanted}
@@ -152,7 +152,7 @@ def _nodes(system: Installation, wanted: Sequence[str]) -> list[Node]:
 
 
 def _bring(world: World, name: str, node: str) -> None:
-    """Replaces instances on other machines, one by one, until one runs on this machine."""
+    """Replaces pods on other nodes, one by one, until one runs on this node."""
     workload = world.the(Workload, name)
     for _ in range(_MOVES):
         pods = workload.ready_pods()
@@ -165,7 +165,7 @@ def _bring(world: World, name: str, node: str) -> None:
 
 
 def cut_power(world: World) -> LostNode:
-    """The machine loses its power, with customers at every entrance that is left."""
+    """Powers the node off, with traffic through every remaining ingress node."""
     system, traffic, node = world.installation, world.traffic, world.things.get(Node)
     entrances = {name: address for name, address in system.entrances.items() if name != node.name}
     left = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in entrances.items()}  # as probes are called
@@ -186,12 +186,12 @@ def cut_power(world: World) -> LostNode:
 
 @dataclass(frozen=True, slots=True)
 class Rescheduling:
-    """Where the parts are that are bound to no machine, and which parts wait for theirs."""
+    """Where the workloads without volumes run now, and which pods wait for the lost node."""
 
     states: Sequence[PartState]
     node: str
-    staying: Sequence[str]  # instances that Kubernetes leaves on the lost machine, and why
-    waiting: Sequence[str]  # instances bound to it by what they store
+    staying: Sequence[str]  # pods that Kubernetes leaves on the lost node, and why
+    waiting: Sequence[str]  # pods bound to it by their volumes
 
     def __str__(self) -> str:
         counts = [f"{one.name} {len(_elsewhere(one, self.node))}/{one.wanted}" for one in self.states]
@@ -203,7 +203,7 @@ def _elsewhere(state: PartState, node: str) -> list[Pod]:
 
 
 def demand_moved(world: World) -> None:
-    """Raises Broken unless every part that is bound to no machine has its number elsewhere, as the settings allow."""
+    """Raises Broken unless every workload without volumes has its pods elsewhere, as soon as the settings allow."""
     incident = LostNode.of(world)
     allowed = incident.bar
     reason = f"Parts of a lost machine were not replaced elsewhere within {allowed.seconds:g} s ({allowed})"
@@ -235,7 +235,7 @@ def _why_it_stays(body: Json) -> str:
 
 
 def are_elsewhere() -> ComplaintMatcher[Rescheduling]:
-    """Matches when every part that is bound to no machine has its full number on other machines."""
+    """Matches when every workload without volumes has all its pods on other nodes."""
 
     def complaints(seen: Rescheduling) -> list[str]:
         if not seen.states:

@@ -1,4 +1,4 @@
-"""What customers got while something was done to their system: failures, refusals, instances in service."""
+"""Checks of the traffic during a fault or change: errors, latency, refusals, and pods in service."""
 
 from __future__ import annotations
 
@@ -29,35 +29,35 @@ _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many we
 _SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it
 _UNAVAILABLE = 503
 _SHOWN = 3  # different answers that show the pattern
-SERVED = "served"  # whoever had an answer, in the place of the name of a group
+SERVED = "served"  # in place of a group's name: every request that succeeded
 
 
 @dataclass(frozen=True, slots=True)
 class Served:
-    """What customers got from the moment on at which something was done to their system."""
+    """The outcome of requests from the moment at which something was done to the system."""
 
     requests: int
     failed: int
-    told: Sequence[str]  # what those were told who got nothing
+    told: Sequence[str]  # the errors of the failed requests
     p95: float  # seconds in which 95 % of the others were served
     needed: int  # requests without which nothing is said
     causes: Sequence[str] = ()  # what was wrong meanwhile
-    hidden: Sequence[str] = ()  # what breaks the promise although another instance has helped out
-    gap: float = 0.0  # longest time in which nobody was served, in seconds
-    pause: float = 0.0  # longest time in which nobody asked, in seconds
-    waited: Sequence[float] = ()  # seconds, of each who was served, the shortest first; empty: only `p95` is known
+    hidden: Sequence[str] = ()  # what breaks the promise although a retry on another pod has hidden it
+    gap: float = 0.0  # longest time without a success, in seconds
+    pause: float = 0.0  # longest time without a request, in seconds
+    waited: Sequence[float] = ()  # sorted latencies of the successes, in seconds; empty: only `p95` is known
     groups: Mapping[str, Served] = field(default_factory=dict)  # the same of each group that is judged alone
-    effect: fault_window.FaultWindow | None = None  # the requests while instances came and went
-    # With those who came only then. A share is taken without them: they would make that time weigh more.
+    effect: fault_window.FaultWindow | None = None  # the requests while pods came and went
+    # Including the probe DENSE. An error rate is taken without it: it would make the fault's time weigh more.
     with_dense: Served | None = None
 
     @property
     def everybody(self) -> Served:
-        """The figures of all customers, whenever they came."""
+        """The same of all requests, those of the probe DENSE included."""
         return self.with_dense or self
 
     def within(self, percent: float) -> float:
-        """Seconds in which so many of those who were served had their answer. Raises Unknown when nobody knows it."""
+        """This percentile of the successes' latency, in seconds. Raises Unknown when it was not measured."""
         if self.waited:
             return self.waited[min(len(self.waited) - 1, int(len(self.waited) * percent / 100))]
         if percent != _KNOWN_SHARE:
@@ -69,7 +69,7 @@ class Served:
 
 
 def served(world: World) -> Served:
-    """Ends the customers and reads what they got. Raises Unknown when the observer did not keep its own pace."""
+    """Stops the traffic and evaluates it. Raises Unknown when the observer did not keep its schedule."""
     known = world.things.find(Served)
     if known is None:
         known = _read(world)
@@ -89,13 +89,13 @@ def _read(world: World) -> Served:
 def _during_growth(world: World) -> Served:
     seen = read_latency(world)
     told = [str(one) for one in seen.failures[:_SHOWN]]
-    # A front that asks the next instance hides it until all are busy.
+    # A proxy that retries on the next pod hides it until all are busy.
     hidden = [f"{name} was in service before anybody listened there" for name in seen.absent]
     return Served(seen.requests, len(seen.failures), told, seen.p95, _DURING_GROWTH, seen.troubles, hidden)
 
 
 def _during(incident: Incident) -> Served:
-    """From the fault until some seconds after its end, or until an earlier verdict has ended the customers."""
+    """From the fault until some seconds after its end, or until an earlier verdict has stopped the traffic."""
     if incident.traffic.journal is None:
         incident.await_end()
     traffic, journal = incident.traffic, incident.traffic.stop()
@@ -107,7 +107,7 @@ def _during(incident: Incident) -> Served:
 
 
 def _since_taken(world: World, taken: Taken) -> Served:
-    """From the first instance that was taken away until the last one is replaced and enough customers have come."""
+    """From the first pod deletion until the last one is replaced and enough requests were made."""
     traffic, deletion = world.traffic, world.things.find(Deletion)
     if deletion:
         await_full_number(world, deletion.part)
@@ -139,7 +139,7 @@ def _served(
     causes: Sequence[str],
     pause: float = 0.0,
 ) -> Served:
-    """The figures of all attempts from a moment on, and of each group of customers."""
+    """The statistics of all attempts from a moment on, and of each group."""
 
     def figures(some: Sequence[Attempt], needed: int) -> Served:
         found = service(some, since, max((one.start for one in some), default=since))
@@ -181,7 +181,7 @@ def _longest_pause(traffic: Traffic) -> float:
 
 
 def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
-    """Matches when at most so many percent of the customers got nothing. Raises Unknown when there were too few."""
+    """Matches when at most `percent` of the requests failed. Raises Unknown when there were too few."""
 
     def complaints(seen: Served) -> list[str]:
         _demand_enough(seen)
@@ -218,9 +218,9 @@ def _of_each_group(judge: Callable[[Served], list[str]], whose: str = SERVED) ->
 
 
 def were_served_within(share: float, seconds: float, whose: str = SERVED) -> ComplaintMatcher[Served]:
-    """Matches when `share` percent of those who were served had their answer in time.
+    """Matches when `share` percent of the successes came in time.
 
-    `whose`: the group that is meant; SERVED stands for everybody, and each group is judged alone.
+    `whose`: the group that is meant; SERVED stands for all groups, each judged alone.
     """
 
     def complaints(seen: Served) -> list[str]:
@@ -234,7 +234,7 @@ def were_served_within(share: float, seconds: float, whose: str = SERVED) -> Com
 
 
 def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
-    """Matches when somebody was served at least every so many seconds. Raises Unknown when nobody asked for longer."""
+    """Matches when no gap between successes exceeds `seconds`. Raises Unknown when the observer paused for longer."""
 
     def complaints(seen: Served) -> list[str]:
         _demand_enough(seen)
@@ -254,18 +254,18 @@ def _demand_enough(seen: Served) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Waits:
-    """How long customers usually waited, in seconds: before something that lasted, and meanwhile."""
+    """Median latency in seconds: before a lasting fault, and during it."""
 
     before: float
     meanwhile: float
-    turned_away: str = ""  # how many got nothing meanwhile, when they were so many that the others tell little
+    turned_away: str = ""  # how many requests failed meanwhile, when so many that the median says little
 
     def __str__(self) -> str:
         return f"{self.before * 1000:.0f} ms before, {self.meanwhile * 1000:.0f} ms meanwhile"  # milliseconds
 
 
 def waits(incident: Incident) -> Waits:
-    """Medians of what was answered. Raises Unknown when there were too few customers."""
+    """Medians of the successes. Raises Unknown when there were too few requests."""
     incident.await_end()
     journal, ends = incident.traffic.stop(), incident.in_effect + incident.injection.fault.seconds
     attempts = journal.attempts(incident.traffic.leading)
@@ -273,14 +273,14 @@ def waits(incident: Incident) -> Waits:
     meanwhile = service(attempts, incident.in_effect, ends)
     if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.needed_in_failure:
         raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
-    if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the others tells how long most of them waited
+    if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the successes then stands for most requests
         return Waits(before.p50, meanwhile.p50)
     told = f"{meanwhile.failed} of {meanwhile.attempts} customers got nothing: {next(iter(meanwhile.errors))}"
     return Waits(before.p50, meanwhile.p50, told)
 
 
 def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:
-    """Matches when customers waited so much longer meanwhile, in seconds."""
+    """Matches when the median latency grew by `least` to `most` seconds."""
 
     def complaints(seen: Waits) -> list[str]:
         if seen.turned_away:
@@ -292,7 +292,7 @@ def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:
 
 @dataclass(frozen=True, slots=True)
 class Refusals:
-    """The sales that were not confirmed, and how the customers learnt of it."""
+    """The writes that were not confirmed, with their responses."""
 
     attempts: Sequence[Attempt]
 
@@ -301,7 +301,7 @@ class Refusals:
 
 
 def refusals(incident: Incident) -> Refusals:
-    """Every sale from the fault on that was not confirmed. Raises Unknown when there was none: nothing was broken."""
+    """Every write from the fault on that was not confirmed. Raises Unknown when there was none: nothing was broken."""
     traffic = incident.traffic
     traffic.stop_all()
     attempts = traffic.attempts(traffic.leading, INSTANCES)
@@ -333,13 +333,12 @@ def _clear(attempt: Attempt) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class OutOfService:
-    """Instances of the application that did not receive requests all the time."""
+    """Pods of the application that did not receive requests all the time."""
 
     names: Sequence[str]
     of: int
 
     def complaints(self) -> list[str]:
-        """How many, and why that is wrong."""
         if not self.names:
             return []
         if len(self.names) == self.of:
@@ -348,7 +347,7 @@ class OutOfService:
 
 
 def taken_out(incident: Incident) -> OutOfService:
-    """Instances that are gone, not ready, or ready since another moment than before the fault."""
+    """Pods that are gone, not ready, or ready since another moment than before the fault."""
     before, now = _before_and_now(incident, incident.system.application)
     return OutOfService([pod.name for pod in before if _since(now, pod) != pod.ready_since], len(before))
 
@@ -358,7 +357,7 @@ def _since(now: dict[str, Pod], pod: Pod) -> str:
 
 
 def never_taken_out() -> ComplaintMatcher[OutOfService]:
-    """Matches when every instance was in service all the time; no instance at all proves nothing."""
+    """Matches when every pod was in service all the time; no pod at all proves nothing."""
 
     def complaints(seen: OutOfService) -> list[str]:
         return seen.complaints() if seen.of else ["there was no instance in service before the fault"]
@@ -368,14 +367,14 @@ def never_taken_out() -> ComplaintMatcher[OutOfService]:
 
 @dataclass(frozen=True, slots=True)
 class PodIdentities:
-    """Instances of before: which of them are not the same any more."""
+    """How many pods there were before the fault, and those that were restarted or replaced."""
 
     number: int
     changed: Sequence[str]
 
 
 def lives(incident: Incident, part: str) -> PodIdentities:
-    """The instances of a part before the fault, and the ones of now."""
+    """Compares a workload's pods with those before the fault."""
     before, now = _before_and_now(incident, part)
     return PodIdentities(
         len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
@@ -388,7 +387,7 @@ def _before_and_now(incident: Incident, part: str) -> tuple[Sequence[Pod], dict[
 
 
 def are_the_same() -> ComplaintMatcher[PodIdentities]:
-    """Matches when every instance of before is there in the same life."""
+    """Matches when no pod was restarted or replaced."""
 
     def complaints(seen: PodIdentities) -> list[str]:
         if not seen.number:

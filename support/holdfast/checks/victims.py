@@ -1,4 +1,4 @@
-"""What can be hit on purpose and how, in the words of the features: each word with the fault behind it."""
+"""The fault targets of any system, by the features' wording, each with its faults."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ _STOPPED = "is stopped"
 
 
 def general(parts: Iterable[str]) -> list[Victim]:
-    """Everything that any system may have; `parts` are the names of what has instances."""
+    """`parts` are the names of the profile's workloads."""
     named = list(parts)
     victims = [*_APPLICATION, *_MACHINES, *map(_instance_of, named), *map(_all_of, named)]
-    return [*victims, *_WEBSITE]  # last: what a profile calls so, too, is a part of it
+    return [*victims, *_WEBSITE]  # last: it wins over a workload that a profile calls so, too
 
 
 def _instance_of(part: str) -> Victim:
@@ -46,7 +46,7 @@ def _all_of(part: str) -> Victim:
 
 
 def _of_website(hit: Callable[..., None], *words: Any) -> Callable[..., None]:
-    """Each workload that serves the website is hit, one after the other, from the entrance inwards."""
+    """Each workload that serves the website is hit, one after the other, from the Ingress inwards."""
 
     def hit_all(world: World, *seconds: float) -> None:
         for part in world.installation.serving:

@@ -1,4 +1,4 @@
-"""Volumes of the stores: agreed claims, bound, and really under the data of a living instance."""
+"""Checks the stores' PersistentVolumeClaims: as in the profile, bound, and really holding a ready pod's data."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class DataFolder:
 
 @dataclass(frozen=True, slots=True)
 class ClaimMount:
-    """One instance of a store that mounts a claim."""
+    """One pod of a store that mounts a claim."""
 
     pod: str
     ready: bool
@@ -50,7 +50,7 @@ class Claim:
     users: Sequence[ClaimMount]
 
     def complaints(self) -> list[str]:
-        """What is wrong; empty when a ready instance has its data on this claim."""
+        """What is wrong; empty when a ready pod has its data on this claim."""
         lost = f"{self.part} data is not on a persistent volume"
         if self.body is None:
             return [f"{lost}: claim {self.name} is missing"]
@@ -81,12 +81,12 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Claims:
-    """All agreed claims, the claims of the namespace that nobody mounts, and stores for which none was agreed."""
+    """The profile's claims, the unmounted claims of the namespace, and stores for which the profile names none."""
 
     claims: Sequence[Claim]
     unused: Sequence[str]
     without: Sequence[str] = ()  # names in the profile
-    lost: Sequence[str] = ()  # what of a database would end with its instances, where no volume was agreed
+    lost: Sequence[str] = ()  # database data that would be lost with its pods, where the profile names no volume
 
     def __str__(self) -> str:
         return f"{len(self.claims)} claims"

@@ -1,1 +1,1 @@
-"""What a cluster tells of itself while nothing is changed: `holdfast discover` and `holdfast profile check`."""
+"""Read-only discovery of a cluster: `holdfast discover` and `holdfast profile check`."""

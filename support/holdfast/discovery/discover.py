@@ -93,7 +93,7 @@ def save(text: str, file: Path) -> None:
 
 
 def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
-    """Stores, then websites and programs. Who is called like another gets a longer name: a profile has each once."""
+    """Stores, then websites and other workloads. A duplicate name is made longer: a profile has each once."""
     programs = [one for one in everything if not any(kind.runs(one) for kind in KINDS.values())]
     sites = [("program", one) for one in web.websites(around, programs)]
     stores = [(kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)]
@@ -122,7 +122,7 @@ def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found]) -> Ref
         close = difflib.get_close_matches(name, _namespaces(cluster), n=1)
         hint = f'Did you mean "{close[0]}"?' if close else "`holdfast kubectl get namespaces` lists those there are."
         return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', hint, ExitCode.USAGE)
-    except ApiError:  # whoever may not look at namespaces may still know theirs
+    except ApiError:  # an account that may not read namespaces may still know its own
         pass
     known = ", ".join(f"no {title}" for title in (*(kind.title for kind in KINDS.values()), "website"))
     sentence = f"In the namespace {name} runs nothing that holdfast knows: {known}."

@@ -1,4 +1,4 @@
-"""What a namespace holds at one moment: all kinds are asked for at once, and none is waited for longer than seconds."""
+"""A snapshot of a namespace: all kinds are listed in parallel, each with a timeout of seconds."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from holdfast.scenario.installation import is_ingress_pod
 
 T = TypeVar("T")
 
-# Ten seconds are promised for a look; starting, signing in and writing take four of them on a slow machine.
+# Ten seconds are promised for `discover`; start-up, authentication and output take four of them on a slow host.
 WITHIN_S = 6.0
 _KINDS = (
     *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
@@ -32,8 +32,8 @@ class Namespace:
     name: str
     objects: Mapping[str, Sequence[Json]]  # by kind, as the cluster client calls it
     unread: Sequence[str] = ()  # which kinds could not be read, and why
-    entrance: bool = False  # whether the cluster has an entrance that the suite finds by itself
-    controllers: Sequence[Json] = ()  # the pods in the namespace of that entrance
+    entrance: bool = False  # whether the cluster has an ingress controller that holdfast finds by itself
+    controllers: Sequence[Json] = ()  # the pods in the namespace of that controller
     classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
 
     def all(self, kind: str) -> Sequence[Json]:
@@ -42,7 +42,7 @@ class Namespace:
 
 
 def read(cluster: Cluster, name: str) -> Namespace:
-    """Everything that tells of databases, caches and websites there. Secrets are not read."""
+    """Everything that describes databases, caches and websites there. Secrets are not read."""
     custom = {kind: label for store in KINDS.values() for kind, label in store.resources().items()}
     asked: dict[str, Callable[[], Sequence[Json]]]
     asked = {kind: partial(cluster.list, kind, name) for kind in (*_KINDS, *custom)}
@@ -55,7 +55,7 @@ def read(cluster: Cluster, name: str) -> Namespace:
     unread = [
         f"{kind}: {error.reason}"
         for kind, error in answers.items()
-        # A kind that the cluster does not know has no objects; but who may not look at one is not told so.
+        # A kind that the cluster does not know has no objects; but an account without permission is not told so.
         if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
         if kind not in custom or custom[kind] in labels
     ]
@@ -63,13 +63,13 @@ def read(cluster: Cluster, name: str) -> Namespace:
 
 
 def at_once(questions: Mapping[str, Callable[[], T]], within: float = WITHIN_S) -> Mapping[str, T | ApiError]:
-    """The answer to each question, or why there is none: after `within` seconds nobody is waited for any more."""
+    """The result of each call, or its error; calls that take longer than `within` seconds are abandoned."""
     answers: dict[str, Any] = {}
 
     def ask(name: str, question: Callable[[], T]) -> None:
         try:
             answers[name] = question()
-        except Exception as error:  # told to whoever has asked
+        except Exception as error:  # returned to the caller
             answers[name] = error
 
     # Threads that do not keep the program from ending, as those of a pool would.

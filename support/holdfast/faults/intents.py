@@ -102,7 +102,6 @@ class Intent:
     remedies: Sequence[Remedy]
 
     def body(self) -> Json:
-        """The ConfigMap."""
         return {
             "apiVersion": "v1",
             "kind": "ConfigMap",

@@ -48,7 +48,6 @@ class Attempt:
 
     @property
     def seconds(self) -> float:
-        """How long it took."""
         return self.end - self.start
 
     def moved(self, by: float) -> Attempt:

@@ -27,7 +27,6 @@ class StoredRow:
 
     @property
     def key(self) -> Key:
-        """Which write this is."""
         return self.client, self.seq
 
 

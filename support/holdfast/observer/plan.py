@@ -1,4 +1,4 @@
-"""What the observer is to try, how often and for how long; turned into the agent's JSON, credentials included."""
+"""Probe plans for the observer: requests, rates and duration; turned into the agent's JSON, credentials included."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class ProbeSpec(Protocol):
         """Attempts per second, each begun at its planned time whatever the others do."""
 
     def spec(self) -> Spec:
-        """The agent's form of it."""
+        """The JSON for the agent."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,6 @@ class HttpProbe:
     kept: bool = False  # whether connections are used again
 
     def spec(self) -> Spec:
-        """The agent's form of it."""
         return {
             "kind": "http",
             "name": self.name,
@@ -66,7 +65,7 @@ class HttpProbe:
 
 @dataclass(frozen=True, slots=True)
 class Sign:
-    """What an answer looks like that means something: a status between two, and what its JSON says at one place."""
+    """A pattern for responses: a range of statuses, and the text at one path of the JSON body."""
 
     least: int
     most: int
@@ -81,7 +80,7 @@ class WriteProbe:
     In the texts of `urls`, `body` and `wrote` a name of `turns` in braces stands for one of its values, in turn, {seq}
     for the number of the attempt, and {note} for the mark by which the ledger knows the write again. Ok with an
     expected status and an id, if `told` says where one stands; surely not done with a sign of `refused` and none of
-    `open`; else nobody can know.
+    `open`; else the outcome is unknown.
     """
 
     name: str
@@ -101,7 +100,6 @@ class WriteProbe:
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
 
     def spec(self) -> Spec:
-        """The agent's form of it."""
         plain = {name: getattr(self, name) for name in self.__slots__}
         signs = {name: [asdict(sign) for sign in plain[name]] for name in ("refused", "open")}
         return {"kind": "write", **plain, **signs}
@@ -118,7 +116,6 @@ class StoreProbe:
     settings: Mapping[str, Any] = field(repr=False)  # passwords are in here
 
     def spec(self) -> Spec:
-        """The agent's form of it."""
         return {"kind": self.module, "name": self.name, "rate": self.rate, "ledger": self.ledger, **self.settings}
 
 

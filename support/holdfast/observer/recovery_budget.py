@@ -43,16 +43,16 @@ class RecoveryBudget:
 NOT_DERIVED = RecoveryBudget("", (), "no setting decides it", float("inf"))  # of what no formula is known for
 
 # Allowances that are no settings: measured on the reference system or given by the programs. All in seconds.
-KUBELET_S = 15.0  # by which the kubelet's figures are behind, at most
+KUBELET_S = 15.0  # by which the kubelet's metrics are behind, at most
 
 
 def growth(
     metrics: float, hpa_sync: float, pod_ready: float, kubelet: float = KUBELET_S, start_delay: float = 0.0
 ) -> RecoveryBudget:
-    """Load brings further instances."""
+    """The autoscaler scales up under load."""
     return budget(
         "growth",
-        ("kubelet's figures", kubelet),
+        ("kubelet's metrics", kubelet),
         ("metrics-server", metrics),
         ("autoscaler", hpa_sync),
         ("pod Ready", pod_ready),
@@ -63,11 +63,11 @@ def growth(
 def shrinking(
     window: float, steps: int, metrics: float, hpa_sync: float, kubelet: float = KUBELET_S, period: float = 15.0
 ) -> RecoveryBudget:
-    """The size goes back after load, one step per period (15 s unless the autoscaler is set otherwise)."""
+    """The autoscaler scales down after load, one step per period (15 s unless the autoscaler is set otherwise)."""
     return budget(
         "shrinking",
         ("window", window),
-        ("kubelet's figures", kubelet),
+        ("kubelet's metrics", kubelet),
         ("metrics-server", metrics),
         ("autoscaler", hpa_sync),
         (f"{steps} steps x {period:g}", steps * period),
@@ -80,9 +80,9 @@ def delivered(start_delay: float = 0.0) -> RecoveryBudget:
 
 
 def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
-    """Parts of a lost machine are replaced elsewhere."""
+    """The pods of a lost node are rescheduled."""
     return budget(
-        "parts of a lost machine replaced",
+        "pods of a lost node replaced",
         ("not-ready detection", not_ready_after),
         ("toleration", toleration),
         ("start elsewhere", 60),

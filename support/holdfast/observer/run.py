@@ -49,7 +49,6 @@ class ProbeRun:
 
     @property
     def node(self) -> str:
-        """The node on which the agent runs."""
         return self._agent.node
 
     @property

@@ -78,23 +78,23 @@ class Lacks(Section):
     exec: str = ""
     """why no command may be run in a container"""
     evict: str = ""
-    """why no instance may be asked to move, as maintenance does"""
+    """why no pod may be evicted"""
     scale: str = ""
-    """why the number of instances may not be changed"""
+    """why no workload may be scaled"""
     instance_access: str = ""
-    """why an instance may not be asked past the entrance"""
+    """why no request may go to a pod directly, bypassing the Ingress"""
     network_policies: str = ""
     """why network policies are not enforced here"""
     destructive: str = ""
-    """why neither the last instance of a workload nor a machine may be taken away"""
+    """why neither the last pod of a workload nor a node may be taken away"""
 
     _are_reasons = field_validator("*", mode="before")(reason)
 
 
 class Allow(Section):
-    """What is refused everywhere else, because somebody's data could be lost by it; with the reason why not here."""
+    """Permits what is refused by default because data could be lost, with the reason why that is acceptable here."""
 
     data_loss: str = ""
-    """why a leader may be stopped although writes can be lost with it that were confirmed"""
+    """why a primary may be stopped although writes can be lost with it that were confirmed"""
 
     _are_consents = field_validator("*", mode="before")(consent)

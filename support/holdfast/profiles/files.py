@@ -1,4 +1,4 @@
-"""Where the file of a profile is, and what stands in it."""
+"""Finds and reads the file of a profile."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a profile leaves out and the cluster knows: the labels of the instances and the container that does the work."""
+"""Fills in what a profile leaves out from the cluster: pod selectors and main containers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _NOBODY = "holdfast.dev/no-such-workload"
 
 
 def completed(profile: Profile, cluster: Cluster) -> Profile:
-    """The profile with selector and container of every entry; one whose workload is not there has no instances."""
+    """The profile with selector and container of every entry; one whose workload is not there has no pods."""
     place = profile.cluster.namespace
     groups: dict[str, Any] = {
         group: {name: _complete(entry, cluster, place) for name, entry in getattr(profile, group).items()}
@@ -52,7 +52,7 @@ def _selector(spec: Json) -> str:
 
 
 def _container(spec: Json, port: int) -> str:
-    """The one that kubectl would take; where nobody names it the one with this port, since helpers may come first."""
+    """The one that kubectl would take; without a default the one with this port, since sidecars may come first."""
     template = spec.get("template", {})
     named = template.get("metadata", {}).get("annotations", {}).get(_DEFAULT_CONTAINER)
     containers = template.get("spec", {}).get("containers") or [{"name": ""}]

@@ -13,7 +13,7 @@ from holdfast.profiles.section import section_of
 
 Place = tuple[int | str, ...]  # keys and names from the top of the file
 
-MOST_TOLD = 50  # mistakes of one file: nobody reads more, and each takes time to explain
+MOST_TOLD = 50  # mistakes reported for one file: more do not help, and each takes time to explain
 
 _MISSING, _UNKNOWN, _CHECKED, _VALUE = "missing", "extra_forbidden", "value_error", "value"
 # In the place of regular expressions and of a parser's words.

@@ -1,6 +1,6 @@
 """The sections of a profile: only what exists is named, and every key does something.
 
-The sentence below a key is what a user is told who has left it out or misspelt it.
+The sentence below a key is shown to a user who has left it out or misspelt it.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ from holdfast.profiles.workload import Workload as Workload
 
 
 class Times(Section):
-    """Constants of a platform, in seconds; those that it tells itself are read there."""
+    """Constants of a platform, in seconds; those that the cluster reports are read there."""
 
     metrics_s: float = 15
     """how often the use of processor and memory is measured"""
     autoscaler_s: float = 15
-    """how often an autoscaler looks"""
+    """the sync period of the HorizontalPodAutoscaler controller"""
     pod_ready_s: float = 20
-    """how long a new instance takes until it serves"""
+    """how long a new pod takes until it serves"""
     dns_ttl_s: float = 5
     """how long names are remembered"""
 
@@ -51,29 +51,29 @@ class Cluster(Section):
 
 
 class Account(Section):
-    """An account: who, and where the credential is kept, never what it is."""
+    """An account: its user, and the Secret with its credential, never the credential itself."""
 
     secret: SecretKey
     """<secret>/<key> of the password"""
     user: str = ""
-    """the name to sign in with"""
+    """the user name"""
     database: str = ""
     """the database to open"""
 
 
 class FaultProxy(Section):
-    """HAProxy between services, which delays, loses or refuses their calls when it is told to."""
+    """HAProxy between services, which delays, drops or refuses their calls on command."""
 
     service: Name = "fault-proxy"
     """the Service through which the others are called"""
     control: int = Field(9999, ge=1, le=65535)
-    """the port at which it is told what to do"""
+    """the port of its runtime API"""
     routes: dict[str, Annotated[int, Field(ge=1, le=65535)]] = Field(min_length=1)
     """the name of each entry that is called through it -> the port at which it is called there"""
 
 
 class Traces(Section):
-    """Who keeps the traces of requests."""
+    """The tracing backend."""
 
     url: str = Field(pattern=r"^https?://[^/]+$")
     """the address of Jaeger's API inside the cluster, such as http://trace-store:16686"""
@@ -91,7 +91,7 @@ class ContainerSizes(Section):
 
 
 class Configuration(Section):
-    """Every setting and secret that must be there, and the workloads whose instances must use each secret."""
+    """Every setting and secret that must be there, and the workloads whose pods must use each secret."""
 
     settings: dict[Name, list[str]] = {}
     """ConfigMap -> its keys"""
@@ -128,7 +128,7 @@ class Profile(_Stores):
     fault_proxy: FaultProxy | None = None
     """what can disturb the calls between services"""
     traces: Traces | None = None
-    """who keeps the traces of requests"""
+    """the tracing backend"""
     quota: dict[str, int | str] = {}
     """what the namespace may use altogether, as its ResourceQuota says it"""
     container_sizes: ContainerSizes | None = None

@@ -1,6 +1,6 @@
-"""Names by which the sections of a profile refer to each other.
+"""Checks the names by which the sections of a profile refer to each other.
 
-They are looked for in the file as it was read, so that they are told also when a section has other mistakes.
+They are read from the raw file, so that they are reported even when a section has other mistakes.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _MOST_COMPARED = 1000  # names among which a similar one is looked for: each tak
 
 
 def mistakes_in_names(body: Any) -> Iterator[str]:
-    """One sentence for each name that stands twice, and for each that leads nowhere."""
+    """One sentence for each duplicate name, and for each that refers to nothing."""
     places = [(name, (kind, name)) for kind in ("workloads", *KINDS) for name in words_at(body, kind)]
     entries = dict[str, tuple[str, ...]](places)
     for name, place in places:

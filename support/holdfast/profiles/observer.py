@@ -12,15 +12,15 @@ PUBLIC_IMAGE = "docker.io/library/python:3.11"  # in all others; the slim one ha
 
 
 class Source(Section):
-    """The pods that the suite brings: they look and write from inside the cluster, and repair what was broken."""
+    """holdfast's own pods: they probe from inside the cluster, and revert faults."""
 
     image: str = ""
     """an image with Python 3.11 or later and libpq; empty: `python:3.11`, or what `holdfast up` has brought"""
     pull_secret: NameOrEmpty = ""
-    """the Secret in the namespace `holdfast` that opens the registry of the image; empty: it is open to everybody"""
+    """the image pull Secret in the namespace `holdfast`; empty: the registry is public"""
     load_per_pod: PositiveInt = 500
     """requests a second that one pod makes at most; more load is split over several"""
 
     def opening(self) -> dict[str, list[dict[str, str]]]:
-        """The part of a pod's description that names this Secret; empty without one."""
+        """The `imagePullSecrets` of a pod spec; empty without a Secret."""
         return {"imagePullSecrets": [{"name": self.pull_secret}]} if self.pull_secret else {}

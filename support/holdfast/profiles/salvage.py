@@ -41,7 +41,7 @@ def _in_keys(body: Any) -> list[str]:
 
 
 def _in_text(text: str) -> list[str]:
-    """For a file that is no YAML: by the look of its lines."""
+    """For a file that is not valid YAML: by matching its lines."""
     text = re.sub(r"(^|\s)#.*", "", text.replace("\r", "\n"))
     blocks = [(one[1], one[0]) for one in _BLOCK.finditer(text)]
     homes = [block for key, block in blocks if _like(key, "context", *_HOMES)] or [text[: yaml_files.MEGABYTE]]

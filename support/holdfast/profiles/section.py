@@ -10,7 +10,7 @@ from pydantic_core import core_schema
 
 
 class Section(BaseModel):
-    """A part of a profile. A key that it does not know is a mistake."""
+    """A section of a profile. An unknown key is a mistake."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, use_attribute_docstrings=True, allow_inf_nan=False)
 

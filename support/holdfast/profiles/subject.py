@@ -9,7 +9,7 @@ from holdfast.profiles.stores import KINDS
 def about(profile: Profile, entry: str) -> Profile:
     """The platform with this entry alone, under the name that the features have for it; whole for any other name.
 
-    A website is the only one then, and keeps its name and everything around it: somebody has to serve it.
+    A website is the only one then, and keeps its name and everything around it, which serves it.
     """
     if store := profile.stores.get(entry):
         nothing: dict[str, object] = {key: {} for key in ("workloads", *KINDS, "web")}

@@ -43,9 +43,9 @@ class Web(Section):
     url: str = Field(pattern=r"^https?://[^/]+$")
     """its public address without a path, such as http://www.example.org; a name without a dot is a Service"""
     address: str = ""
-    """where that name leads, such as a load balancer; empty: to a machine of the cluster with a ready entrance"""
+    """the address behind that name, such as a load balancer; empty: a node with a ready ingress controller pod"""
     entrance: NameOrEmpty = "projectcontour"
-    """the namespace of the ingress controller, if it listens on the ports of the machines"""
+    """the namespace of the ingress controller, if it listens on host ports"""
     page: str = Field(default="/", pattern=r"^/")
     """the page that customers look at, such as /start"""
     contains: str = ""
@@ -55,7 +55,7 @@ class Web(Section):
     write: Write | None = None
     """how customers have something confirmed; without it nothing of that is promised"""
     workloads: list[str] = []
-    """the names of the workloads that serve it, from the entrance inwards"""
+    """the names of the workloads that serve it, from the Ingress inwards"""
 
     @field_validator("url", mode="before")
     @classmethod
@@ -95,7 +95,6 @@ class Web(Section):
 
     @property
     def scheme(self) -> str:
-        """http or https."""
         return self.url.partition("://")[0]
 
     @property
@@ -105,6 +104,6 @@ class Web(Section):
 
     @property
     def service(self) -> str:
-        """The Service that customers ask, as a name without a dot is one; empty where they use the entrance."""
+        """The Service that clients call, as a name without a dot is one; empty where they use the Ingress."""
         name = self.host.partition(":")[0]
         return "" if "." in name else name

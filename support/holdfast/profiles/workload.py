@@ -1,4 +1,4 @@
-"""Instances of one kind, as a profile describes them: what every program, database and cache has."""
+"""A workload as a profile describes it: what every application, database and cache has."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ class Autoscaler(Section):
     name: Name
     """the HorizontalPodAutoscaler"""
     min: int = Field(ge=1)
-    """the smallest number of instances"""
+    """the autoscaler's minReplicas"""
     max: int = Field(ge=1)
-    """the largest number of instances"""
+    """the autoscaler's maxReplicas"""
     cpu_percent: int
-    """the agreed use of processors, in percent of what an instance asks for"""
+    """the target CPU utilization, in percent of a pod's request"""
     memory_average: Quantity = ""
-    """the agreed use of memory by an instance, such as 280Mi; empty: it does not count"""
-    # On the machine of the reference 45 to 92 with the customers beside them are needed for one instance more, from day
+    """the target memory use of a pod, such as 280Mi; empty: it does not count"""
+    # On the node of the reference 45 to 92 with the customers beside them are needed for one pod more, from day
     # to day. A load peak begins with a sixth and is made larger by what it costs, so this need not be exact.
     peak_per_s: int = Field(72, ge=1)
-    """requests a second at which one instance more is needed, roughly"""
+    """requests a second at which one pod more is needed, roughly"""
 
     @model_validator(mode="after")
     def _has_room(self) -> Autoscaler:
@@ -39,10 +39,10 @@ class Autoscaler(Section):
 
 
 class Volume(Section):
-    """The volume of each instance."""
+    """The volume of each pod."""
 
     claim: Name
-    """the name of the claim before that of the instance"""
+    """the name of the volumeClaimTemplate"""
     size: Quantity
     """the size that was agreed, such as 1Gi"""
     path: str
@@ -50,7 +50,7 @@ class Volume(Section):
 
 
 class AtLeast(Section):
-    """A number of instances that may be larger."""
+    """A number of pods that may be larger."""
 
     at_least: int = Field(ge=1)
     """the smallest number"""
@@ -67,7 +67,7 @@ class Operated:
 
 
 class Workload(Section):
-    """Instances of one kind. Selector and container are those of the workload itself unless they are named here."""
+    """Pods of one kind. Selector and container are those of the workload itself unless they are named here."""
 
     deployment: NameOrEmpty = ""
     """the Deployment"""
@@ -76,23 +76,23 @@ class Workload(Section):
     daemonset: NameOrEmpty = ""
     """the DaemonSet"""
     replicas: int | AtLeast = 1
-    """how many instances there must be, or {at_least: 2}; an autoscaler decides it within its own bounds"""
+    """how many pods there must be, or {at_least: 2}; an autoscaler decides it within its own bounds"""
     autoscaler: Autoscaler | None = None
     """what was agreed about growth"""
     selector: str = ""
-    """the labels of the instances, as `kubectl get pods -l` takes them"""
+    """the labels of the pods, as `kubectl get pods -l` takes them"""
     container: NameOrEmpty = ""
     """the container that does the work; empty: the first one"""
     port: int = Field(0, ge=0, le=65535)
-    """the port on which an instance listens"""
+    """the port on which a pod listens"""
     service: str | list[str] = ""
     """the Service or Services in front, each with its ports when they differ: `orders:80,8000`"""
     health: str = ""
-    """the page that an instance answers with 200 when it serves"""
+    """the page that a pod answers with 200 when it serves"""
     grpc: int = Field(0, ge=0, le=65535)
-    """the port on which an instance speaks gRPC; it is asked there, too, whether it serves (grpc.health.v1)"""
+    """the port on which a pod speaks gRPC; its health is checked there, too (grpc.health.v1)"""
     volume: Volume | None = None
-    """the volume of each instance"""
+    """the volume of each pod"""
     reaches: list[str] | None = None
     """the names of all entries that it may reach; everything else must be closed to it"""
 
@@ -130,14 +130,13 @@ class Workload(Section):
 
     @property
     def kind(self) -> str:
-        """The kind of the workload."""
         if self.operated:
             return self.operated.kind
         return "Deployment" if self.deployment else "StatefulSet" if self.statefulset else "DaemonSet"
 
     @property
     def least(self) -> int:
-        """The smallest number of instances with which it is complete."""
+        """The smallest number of pods with which it is complete."""
         if self.autoscaler:
             return self.autoscaler.min
         return self.replicas.at_least if isinstance(self.replicas, AtLeast) else self.replicas

@@ -1,4 +1,4 @@
-"""Something that was confirmed beside what it should be, or beside what is stored of it."""
+"""Compares something confirmed with what it should be, or with what is stored."""
 
 from __future__ import annotations
 
@@ -24,14 +24,13 @@ class Compared:
 
 
 class Confirmed(Protocol):
-    """Something that a system has confirmed to somebody, such as a sale."""
+    """Something that a system has confirmed to a client, such as an order."""
 
     def beside_stored(self, world: World) -> Compared:
         """What was confirmed beside what is stored now. Raises Broken when nothing was confirmed."""
 
 
 def has_no_differences() -> ComplaintMatcher[Compared]:
-    """Matches a comparison that found no difference."""
     return without_complaints("no difference", lambda compared: compared.found)
 
 

@@ -1,4 +1,4 @@
-"""Cordoned nodes under a whole system: known before any traffic is waited for, whomever a fault would hit."""
+"""Refuses faults early, before any traffic is waited for, when all of a system's nodes are cordoned."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How a system is set up in the cluster: what nobody may have changed when a fault is over."""
+"""Detects configuration drift: a system's objects must be unchanged when a fault is over."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import NotFound
 from holdfast.scenario.installation import Installation
 
-# Kinds that hold the shop's settings. Not Secrets: their contents are nobody's business here, and a right of their own.
+# Kinds that hold a system's settings. Not Secrets: their contents are not read here, and need their own permission.
 _KINDS = ("deployments", "statefulsets", "services", "horizontalpodautoscalers", "networkpolicies", "configmaps")
 _CONTENTS = ("spec", "data")  # what people set; what the platform notes stands in `status` and in annotations
 
@@ -18,7 +18,7 @@ Arrangement = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted 
 
 
 def arrangement(system: Installation) -> Arrangement:
-    """Labels and settings of everything that the system consists of, read anew; sizes only where nobody scales them."""
+    """Labels and settings of all objects of the system; replica counts only where no autoscaler sets them."""
     bodies = {kind: system.cluster.list(kind, system.namespace) for kind in _KINDS}
     scaled = {one["spec"]["scaleTargetRef"]["name"] for one in bodies["horizontalpodautoscalers"]}
     found = {}
@@ -35,7 +35,7 @@ def arrangement(system: Installation) -> Arrangement:
 
 
 def surroundings(system: Installation) -> list[object]:
-    """What else somebody may change to mend a system, as far as its profile gives the right to read it; no secret."""
+    """Other objects that an operator may change to repair a system, as far as the profile's RBAC allows; no secret."""
     profile, place = system.profile, system.namespace
     kinds = ["poddisruptionbudgets", "persistentvolumeclaims", "secrets"]
     kinds += [*(["ingresses"] if profile.web else []), *(["resourcequotas", "limitranges"] if profile.quota else [])]
@@ -43,7 +43,7 @@ def surroundings(system: Installation) -> list[object]:
     for made in (one.operated for one in profile.entries.values() if one.operated):
         with contextlib.suppress(NotFound):
             bodies.append(system.cluster.get(f"{made.kind.lower()}s", made.name, place))
-    # A Secret has no `spec`: its version tells that it was changed.
+    # A Secret has no `spec`: its resourceVersion shows a change.
     return [(one["metadata"]["name"], one.get("spec") or one["metadata"].get("resourceVersion")) for one in bodies]
 
 

@@ -1,4 +1,4 @@
-"""Breaking a system on purpose: who may, what must be at rest before, and what must be whole again when it is over."""
+"""Injects a scenario's faults: the preconditions, and the recovery that is required afterwards."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ from holdfast.scenario.recovery import (
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 
-_CALM_AFTER_CALLS_S = 1.0  # no instance was touched, so none is announced anew: some looks for circuit breakers
-# After a machine has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
+_CALM_AFTER_CALLS_S = 1.0  # no pod was touched, so no endpoint changes: a few polls for circuit breakers
+# After a node has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
 _CALM_AFTER_MACHINE_S = 25.0
-_KILLED_S = 10.0  # seconds after its time until an instance that does not end by itself is gone
-_LONGEST_DEPARTURE_S = 600.0  # far above the 30 to 120 s that instances are usually given
+_KILLED_S = 10.0  # seconds after its grace period until a pod that does not exit is gone
+_LONGEST_DEPARTURE_S = 600.0  # far above the usual grace periods of 30 to 120 s
 FULL_STRENGTH_S = 120.0  # seconds: the limit of what is promised after every fault, whatever the scenario says
 
 
@@ -55,20 +55,19 @@ class Injector:
 
     @property
     def system(self) -> Installation:
-        """What is broken."""
         return self.world.installation
 
     def inject(
         self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False, calm: float = 0.0
     ) -> Injection:
-        """Injects a fault between two marks of the probes. `hit`: instances whose restart it explains.
+        """Injects a fault between two marks of the probes. `hit`: pods whose restart it explains.
 
         `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
         """
         self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is
-        # demanded, then shops are removed.
+        # demanded, then test data is removed.
         self.world.clean_ups.renew("see the system at full strength again", self.demand_full_strength)
         self.world.clean_ups.renew("end every fault", self.end_all)
         history.remember(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
@@ -99,7 +98,7 @@ class Injector:
             self.end(injection)
 
     def demand_full_strength(self, within: float = FULL_STRENGTH_S) -> None:
-        """Raises Broken unless everything is whole again in the promised time and nothing restarted without cause."""
+        """Raises Broken unless everything has recovered in the promised time and nothing restarted without cause."""
         if not self.struck:
             return
         promise = self.system.always
@@ -131,7 +130,7 @@ def _calm_after(fault: Fault, usual: float) -> float:
 
 
 def injector(world: World) -> Injector:
-    """The scenario's own, made before the first fault, when all is at rest; it remembers restarts, sizes, settings.
+    """The scenario's injector, made before the first fault once all has settled; it records restarts and settings.
 
     Raises Refusal without a harm tag or where nothing may be broken now, and Broken when by its settings it never may.
     """
@@ -154,19 +153,19 @@ def injector(world: World) -> Injector:
 
 
 def warm_up(world: World) -> None:
-    """Waits until all is at rest, and then until customers are served steadily. Raises as `injector` and Traffic do.
+    """Waits until all has settled, then until requests succeed steadily. Raises as `injector` and Traffic do.
 
-    In this order: the look at everything takes seconds of busy processors, and a customer who is turned away between
-    the steady ones and the fault spoils the verdict.
+    In this order: checking every component takes seconds of CPU, and a request that fails between the steady ones and
+    the fault spoils the verdict.
     """
     injector(world)
     world.traffic.warm_up(world.suite.limits.warm_up)
 
 
 def _await_departures(world: World) -> None:
-    """Instances that a release has just replaced leave within the time that each was given for it.
+    """Waits for terminating pods, such as those that a rollout has just replaced, within their grace periods.
 
-    One that takes longer than that is not waited for: the guards refuse to break anything beside it.
+    One that takes longer is not waited for: the guards refuse any fault beside it.
     """
     system = world.installation
 
@@ -218,7 +217,7 @@ def _not_now(reason: str, seen: Sequence[str]) -> Refusal:
 
 
 def unexplained_restarts(world: World) -> list[str]:
-    """Instances that have restarted since the first fault although none hit them, each with why."""
+    """Pods that have restarted since the first fault although none hit them, each with why."""
     made = world.things.find(Injector)
     return made.restarts.unexpected(made.system) if made else []
 
@@ -238,17 +237,17 @@ def after_a_loss(world: World) -> Injector:
 
 
 def node_faults(world: World) -> NodeFaults:
-    """Makes machines fail. Raises Unknown where the platform cannot."""
+    """Raises Unknown where the cluster provider cannot make nodes fail."""
     if world.suite.platform.node_faults is None:
         raise Unknown("this platform cannot make machines fail")
     return world.suite.platform.node_faults
 
 
 def affected_by_loss_of(system: Installation, node: str) -> list[Pod]:
-    """All instances on a machine, and those anywhere that restart by themselves when their queue is away for long.
+    """All pods on a node, and those anywhere that restart by themselves when their queue is away for long.
 
-    Whatever works behind no website does so after 40 s without the queue, and the way to the new one is slow while
-    names of a machine that does not answer are still given out.
+    Background workers do so after 40 s without the queue, and they reach the new one slowly while DNS still returns
+    addresses on the lost node.
     """
     served = {name for site in system.profile.web.values() for name in site.workloads}
     waiting = system.profile.workloads.keys() - served if system.profile.section(CACHE) else ()

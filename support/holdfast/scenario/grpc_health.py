@@ -1,4 +1,4 @@
-"""The standard health question of gRPC (grpc.health.v1): what an instance says of itself, and whether that is true."""
+"""The gRPC health check (grpc.health.v1): the status that a pod reports, and whether it can be trusted."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ _NOBODY = "nobody.has.made.this.Service"
 
 
 def say(observer: Observer, address: str, within: float, service: str = "") -> str:
-    """What whoever listens at host:port says of a service, or of itself; the code, or the error, of a refusal."""
+    """The status that host:port reports for a service, or for the server; else the status code or the error."""
     name = service.encode()
-    message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the question, a text
+    message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the request, a string
     question = Call("POST", _CHECK, base64.b64encode(message).decode())
     (came,) = observer.ask_grpc(f"http://{address}", [question], within=within)
     if came.status != 200:  # the only status of an answer
@@ -25,7 +25,7 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
 
 
 def trouble(observer: Observer, address: str, within: float, service: str = "") -> str:
-    """Why nobody can rely on what it says; empty when it calls itself or this service ready, and only what there is."""
+    """Empty when it reports SERVING for itself or this service, and NOT_FOUND for an unknown one; else the problem."""
     said = say(observer, address, within, service)
     if "time is over" in said:
         return f"the health answer came too late: none within {within:g} s"

@@ -1,4 +1,4 @@
-"""One fault under traffic: when it came, whom it hit, how long customers were away, and why."""
+"""One fault under traffic: when it came, what it hit, the downtime, and its causes."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ from holdfast.scenario.world import World
 
 # Reaching for what was away costs a few seconds after the fault has ended; the traffic goes on until then.
 _AFTER_S = 2.0
-_LOOK_S = 5.0  # seconds for one look at everything that the system consists of
+_LOOK_S = 5.0  # seconds to check every component
 _SHOWN = 3  # different answers that show the pattern
-_OUTCOMES = {"ok": OK, "fail": FAIL}  # everything else: nobody can know
+_OUTCOMES = {"ok": OK, "fail": FAIL}  # everything else: outcome unknown
 
-# What customers do again after a failure, in the words of the features, and how it is told that they do not.
+# The features' words for recovery -> how a failure negates them.
 BACK = {"can buy": "could not buy", "are served": "were not served"}
 
 Figure = tuple[str, str]  # name and value
@@ -37,14 +37,14 @@ Figure = tuple[str, str]  # name and value
 
 @dataclass(frozen=True, slots=True)
 class Judged:
-    """A verdict with what explains it: causes seen in the live system first, then the figures beside it."""
+    """A verdict with its explanation: causes seen in the live system first, then the measurements."""
 
     verdict: Verdict
     causes: Sequence[str] = ()
     figures: Sequence[Figure] = ()
 
     def attach(self, name: str) -> Judged:
-        """Attaches the figures to the running step; the verdict itself."""
+        """Attaches the measurements to the running step, and returns itself."""
         attach_table(name, ["figure", "value"], [("verdict", str(self.verdict)), *self.figures])
         return self
 
@@ -65,15 +65,15 @@ def keeps_the_promise(promise: str) -> ComplaintMatcher[Judged]:
 
 @dataclass(slots=True)
 class Incident:
-    """What is known of one fault. Each kind of incident adds what only it knows: causes, figures, further probes."""
+    """What is known of one fault. Each kind of incident adds its own causes, measurements and probes."""
 
     world: World
     traffic: Traffic
-    leader: Pod | None  # who led before the fault; None: nobody leads, or it was not about the leader
+    leader: Pod | None  # the primary before the fault; None: there is none, or the fault was not about it
     causes: Sequence[str] = field(default=(), kw_only=True)  # what was wrong already before the fault
-    shows_late: bool = field(default=False, kw_only=True)  # whether customers may notice it only towards its end
-    missing: str = field(default="missing after failover", kw_only=True)  # how lost writes are told
-    # What keeps customers away when the fault is over: given the seconds that were promised, looked at after them.
+    shows_late: bool = field(default=False, kw_only=True)  # whether clients may notice it only towards its end
+    missing: str = field(default="missing after failover", kw_only=True)  # the wording for lost writes
+    # Causes of downtime after the fault has ended; gets the promised seconds, and is called after them.
     aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
     # Since `strike`:
     injection: Injection = field(init=False)
@@ -91,12 +91,11 @@ class Incident:
 
     @property
     def system(self) -> Installation:
-        """What was hit."""
         return self.world.installation
 
     @property
     def fault(self) -> float:
-        """The moment before the fault, on the customers' clock."""
+        """The moment before the fault, on the observer's clock."""
         return self.traffic.run.marks[self.injection.before]
 
     @property
@@ -112,7 +111,7 @@ class Incident:
     def strike(
         self, fault: Fault, bar: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
     ) -> Self:
-        """Injects the fault while the customers go on. `hit`: who is hit when it is not the leader."""
+        """Injects the fault under traffic. `hit`: the pods that are hit, if not the primary."""
         system, ready = self.system, injector(self.world)
         self.bar = bar
         self.instances = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
@@ -126,19 +125,19 @@ class Incident:
         return max(0.0, limit - (SYSTEM_CLOCK.now() - self.at))
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """Lets the customers go on until as many are served as a verdict needs, or the promise is long over.
+        """Keeps the traffic running until a verdict has enough successes, or the promise is long over.
 
         `since`: a later moment, where the verdict counts from it.
         """
         self.traffic.settle(since.before if since else self.in_effect, limit + self.world.suite.limits.settle)
 
     def stop_all(self, since: Moment | None = None) -> None:
-        """Ends the customers everywhere, as soon as enough was confirmed after the last failure, and after `since`."""
+        """Stops all probes, as soon as enough was confirmed after the last failure, and after `since`."""
         self.settle(self.world.suite.limits.settle, since)
         self.traffic.stop_all()
 
     def await_end(self) -> None:
-        """Waits, with the customers going on, until a fault that ends by itself has ended; one that was ended is."""
+        """Waits, with the traffic running, until a self-expiring fault has ended; at once if it was ended already."""
         ready = injector(self.world)
         if self.injection not in ready.open:
             return
@@ -147,7 +146,7 @@ class Incident:
         ready.end(self.injection, [self.traffic.run])
 
     def end(self) -> Moment:
-        """Waits for the end of the fault; between which moments it came. Raises Unknown when nobody saw it."""
+        """Waits for the end of the fault and returns its bounds. Raises Unknown when it was not observed."""
         self.await_end()
         seen_over = self.traffic.run.marks.get(self.injection.ended)
         if seen_over is None:
@@ -155,17 +154,17 @@ class Incident:
         return Moment(self.in_effect + self.injection.fault.seconds, seen_over)
 
     def confirmed_after(self) -> list[Attempt]:
-        """Confirmed writes of every kind that began after the fault was in effect and name who confirmed them."""
+        """Confirmed writes of every kind that began after the fault was in effect and name the confirming member."""
         found = self.traffic.attempts(*self.traffic.writers)
         return [one for one in found if one.ok and one.answered_by and one.start >= self.in_effect]
 
     def judge(
         self, limit: float, since: Moment | None = None, causes: Sequence[str] = (), figures: Sequence[Figure] = ()
     ) -> Judged:
-        """Whether customers were served again `limit` seconds after the fault, or after a later moment of it.
+        """Whether requests succeeded again `limit` seconds after the fault, or after a later moment of it.
 
-        Lets them go on until that can be told, ends them, measures, judges, and draws the picture, in this order. A
-        later moment has causes and figures of its own, given here.
+        Waits until that is decided, stops the traffic, measures, judges, and draws the chart, in this order. A later
+        moment has causes and measurements of its own, given here.
         """
         if self.shows_late:
             self.await_end()
@@ -182,7 +181,7 @@ class Incident:
         return Judged(verdict, why, found).attach("Figures of the incident")
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
-        """How long one probe was away; ends the customers."""
+        """The downtime of one probe; stops the traffic."""
         journal = self.traffic.stop()
         until = self.traffic.settled_until
         return measure(journal, probe, self.fault, self.in_effect, until=until, since=since)
@@ -190,11 +189,11 @@ class Incident:
     # What a kind of incident may add.
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """The verdict over what customers got."""
+        """The verdict on the measured downtime."""
         return seen.judge(limit, self.traffic.needed)
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Why customers were away for too long, from what was seen beside them."""
+        """Why the downtime was too long, from what was observed beside it."""
         del seen, limit
         return self.causes
 
@@ -203,7 +202,6 @@ class Incident:
         return self.causes
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """What else is worth knowing."""
         del limit
         return ()
 
@@ -246,7 +244,7 @@ class Incident:
         return found
 
     def _picture(self, seen: Measurement, limit: float, verdict: Verdict) -> str:
-        """The attempts around the fault with bounds, promise and bar."""
+        """The chart of the attempts around the fault, with bounds, limit and recovery budget."""
         worst, zero, fault = seen.bounds.worst, self.fault, self.injection.fault
         after = max(self.confirmed_after(), key=lambda one: one.end, default=None)
         titles = {self.traffic.leading: self.traffic.leading, **self.traffic.all_titles}
@@ -272,10 +270,10 @@ def _point(attempt: Attempt, zero: float) -> ChartPoint:
 
 @dataclass(slots=True)
 class WorkloadIncident(Incident):
-    """A part was hit, or the calls to it, and nobody's role as a leader."""
+    """A fault in a workload, or in the calls to it, that involves no primary."""
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """What is not whole now."""
+        """What is unhealthy now."""
         del seen, limit
         return [*self.causes, *(text for one in self.system.workloads for text in one.problems(Deadline(_LOOK_S)))]
 
@@ -288,10 +286,10 @@ def let_happen(
     alongside: bool = False,
     aftermath: Callable[[float], Sequence[str]] = lambda _: (),
 ) -> Injection:
-    """Injects a fault that hits these instances, or none of them, such as one in the calls between two services.
+    """Injects a fault that hits these pods, or none, such as one in the calls between two services.
 
-    Under the eyes of customers it becomes the scenario's incident, unless an earlier fault still lasts: then customers
-    are away since that one. `alongside`: the system need not be whole.
+    Under traffic it becomes the scenario's incident, unless an earlier fault still lasts: then the downtime counts from
+    that one. `alongside`: the system need not be healthy.
     """
     traffic, ready, earlier = world.find_traffic(), injector(world), world.find_incident(Incident)
     if traffic is None or (earlier and earlier.injection in ready.open and earlier.injection.fault.seconds):
@@ -304,9 +302,9 @@ def let_happen(
 
 
 def judge_after_end(incident: Incident, limit: float) -> Judged:
-    """Whether customers were served again for good `limit` seconds after the fault had ended.
+    """Whether requests succeeded again for good `limit` seconds after the fault had ended.
 
-    Raises Unknown when nobody saw it end.
+    Raises Unknown when its end was not observed.
     """
     end = incident.end()
     over = f"{incident.injection.fault.seconds:g} to {end.before - incident.in_effect:.1f} s after it had begun"
@@ -315,7 +313,7 @@ def judge_after_end(incident: Incident, limit: float) -> Judged:
 
 
 def end_failures(world: World) -> None:
-    """Ends what was broken, as soon as customers have seen all of it. Raises Unknown when nothing was broken."""
+    """Ends all faults, once the traffic has met their full length. Raises Unknown when none was injected."""
     if incident := world.find_incident(Incident):
         incident.await_end()
     after_a_loss(world).end_all()

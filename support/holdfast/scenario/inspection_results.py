@@ -1,4 +1,4 @@
-"""What every look at a system has in common: whether its answers came in time, and whether it is as agreed."""
+"""Base classes for the results of inspections: response times, and differences from the profile."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from holdfast.clients.http import Answer
 
 
 class Answers:
-    """Answers that somebody was given in this scenario: a page, a connection, a greeting."""
+    """Responses received in this scenario: a page, a connection, a protocol greeting."""
 
     unserved: ClassVar[str] = "Not everybody was answered in time"  # for the owner, when one is missing or late
 
     @property
     def ids(self) -> frozenset[str]:
-        """Under which the requests are found in logs; empty where nobody has made one with an id."""
+        """The request IDs by which they are found in logs; empty where none was sent."""
         return frozenset()
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """Who was not answered well within so many seconds; empty when everybody was."""
+        """The responses that failed or took longer than `limit` seconds."""
         raise NotImplementedError
 
 
@@ -31,7 +31,6 @@ class Requests(Answers):
 
     @property
     def ids(self) -> frozenset[str]:
-        """See Answers."""
         return frozenset(answer.request_id for answer in self.answers)
 
 

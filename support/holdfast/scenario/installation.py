@@ -1,4 +1,4 @@
-"""One platform under test as one scenario uses it: its namespace, what its profile says, and the ways to ask it."""
+"""One platform under test as one scenario uses it: its namespace, its profile, and clients for it."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ from holdfast.scenario.suite import Component
 from holdfast.scenario.workloads import Parts, Pod, Workload
 from holdfast.scenario.world import World
 
-if TYPE_CHECKING:  # customers know their system
+if TYPE_CHECKING:  # both are built on this module
     from holdfast.scenario.traffic import Traffic
     from holdfast.stores.store import Store
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_ANSWER_S = 5.0  # seconds for one answer of an instance, as long as any promise about it
+_ANSWER_S = 5.0  # seconds for one response of a pod, as long as any promise about it
 
 
 CleanUp = Callable[[str, Callable[[], None]], None]
@@ -43,19 +43,19 @@ class Clients:
 
     deadline: float = 10.0  # longest time that one request may spend on the database
     pool_wait: float = 2.0  # longest wait for a connection
-    start_delay: float = 0.0  # that a new instance takes beyond the usual
+    start_delay: float = 0.0  # that a new pod takes beyond the usual
 
 
 @dataclass(frozen=True, slots=True)
 class Versions:
-    """The version that was delivered beside what each instance tells, or what is wrong with its answer."""
+    """The deployed version beside what each pod reports, or what is wrong with its response."""
 
     delivered: str
     told: Mapping[str, str]
 
 
 class Customers:
-    """What customers get although everything calls itself ready, as far as the system can tell."""
+    """End-to-end health: what clients get although every pod is Ready, as far as the system can check it."""
 
     name = "service for customers"
 
@@ -63,12 +63,11 @@ class Customers:
         self._system = system
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """See Component."""
-        del deadline  # each question has a short time of its own
+        del deadline  # each request has its own timeout
         return self._system.unserved()
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """See Component. Whoever is not served before a fault is told so by the traffic itself."""
+        """The traffic itself reports requests that fail before a fault."""
         del deadline
         return []
 
@@ -78,13 +77,13 @@ class Installation:
 
     reasons: ClassVar[Mapping[str, Reason]] = OF_THE_PLATFORM  # why something is refused, by the words of the features
 
-    # How an instance of the application is told its version, and where it tells it, and whether it can serve.
+    # The env variable with the application's version, the page that reports it, and its readiness page.
     version_setting: ClassVar[str] = "APP_VERSION"
     version_page: ClassVar[str] = "/health/"
     ready_page: ClassVar[str] = "/health/ready/"
-    # The promise that everything is whole again after each fault, whatever the scenario is about; empty: it has no id.
+    # The id of the promise that everything recovers after each fault, in every scenario; empty: it has none.
     always: ClassVar[str] = ""
-    # Seconds for which it must be whole before the next scenario: one good look may fall between two bad ones.
+    # Seconds for which it must be healthy before the next scenario: one good poll may fall between two bad ones.
     calm_s: ClassVar[float] = 5.0
 
     def __init__(self, world: World) -> None:
@@ -93,14 +92,14 @@ class Installation:
         self.namespace, self._alone = suite.profile.cluster.namespace, bool(world.subject)
         self._suite, self._observer, self._clean_up = suite, suite.observer, world.register
         self._opened: list[IngressClient] = []
-        # Registered before anything else, so that it comes last: what is cleaned up may still need the way.
+        # Registered first, so that it runs last: other clean-ups may still need the client.
         world.register("close the way through the entrance", self._close)
 
     def pace(self, usual: float) -> float:
-        """How many customers a second come in this run, where usually so many do."""
+        """The request rate of this run, given the usual one."""
         return self._suite.settings.pace(usual)
 
-    # What only a system can tell; without one the components rely on what they see themselves.
+    # Hooks for a system; without one the components rely on what they see themselves.
 
     @property
     def reader(self) -> model.Account | None:
@@ -119,7 +118,7 @@ class Installation:
 
     @property
     def names_instances(self) -> bool:
-        """Whether an answer names the instance that gave it."""
+        """Whether a response names the pod that served it."""
         return False
 
     def owns(self, name: str) -> bool:
@@ -132,7 +131,7 @@ class Installation:
         return Clients() if self.profile.web else Clients(deadline=0.0, pool_wait=0.0)
 
     def versions(self) -> Versions | None:
-        """The version that is delivered, and what each instance says; None when nobody tells."""
+        """The deployed version, and what each pod reports; None when the system has no such page."""
         return None
 
     def reason(self, text: str) -> Reason:
@@ -142,26 +141,26 @@ class Installation:
         return self.reasons[text]
 
     def customers(self, doing: str) -> Traffic:
-        """Customers who do this all the time, whatever the system does. Raises Unknown when it has no such ones."""
+        """Starts continuous open-loop traffic of this kind. Raises Unknown when the system has none."""
         raise Unknown(f"nobody knows how customers of {self.profile.title} are {doing}")
 
     def crowd(self, number: int) -> LoadPlan:
-        """What so many customers ask for when more and more of them come. Raises Unknown when nobody knows it."""
+        """The load plan for a ramp up to `number` clients. Raises Unknown when the system has none."""
         raise Unknown(f"nobody knows what {number} customers of {self.profile.title} would ask for")
 
     def unserved(self) -> list[str]:
-        """What is wrong with the answers that customers get although everything calls itself ready."""
+        """What is wrong with the responses to clients although every pod is Ready."""
         return []
 
     def lead_through_proxy(self, world: World, service: str) -> None:
         """Calls to a service go through the fault proxy until the scenario ends. In most systems they always do."""
 
     def refused_write(self) -> str:
-        """What a customer is told who stores something new; empty when it is confirmed."""
+        """The error that a client gets for a new write; empty when it is confirmed."""
         return ""
 
     def damage(self) -> Sequence[str]:
-        """What is wrong with the stored data itself; empty when it is sound, or nobody can tell."""
+        """Corruption in the stored data; empty when there is none, or it cannot be checked."""
         return ()
 
     def latest_work(self) -> str:
@@ -169,7 +168,7 @@ class Installation:
         return ""
 
     def is_idle(self, name: str, pod: Pod, since: str) -> str:
-        """Why an instance does not do its work yet, empty when it does. `since`: the mark when it was made."""
+        """Why a pod does not do its work yet, empty when it does. `since`: the mark when it was made."""
         del since
         return self.exchanges[name](pod.ip, _ANSWER_S)
 
@@ -185,12 +184,12 @@ class Installation:
 
     @cached_property
     def parts(self) -> Parts:
-        """The parts of the system."""
+        """Reads the profile's workloads and their pods."""
         return Parts(self.cluster, self.profile)
 
     @cached_property
     def way(self) -> IngressClient:
-        """The public entrance."""
+        """The client for the public Ingress."""
         entrance = self.profile.site
         way = IngressClient(entrance.scheme, self.entrance_addresses[0], entrance.host, self.run)
         self._opened.append(way)
@@ -198,23 +197,22 @@ class Installation:
 
     @cached_property
     def entrances(self) -> Mapping[str, str]:
-        """Machine -> address, of each entrance that is ready. Raises Unknown when there is none."""
+        """Node -> address, of each ready ingress controller pod. Raises Unknown when there is none."""
         given = self.profile.site.address
         return {given: given} if given else ingresses_by_node(self.cluster, self.profile.site.entrance)
 
     @property
     def entrance_addresses(self) -> list[str]:
-        """Addresses of the entrance, the control plane's machine first: no fault of a machine ever hits that one."""
+        """The ingress addresses, the control plane node's first: no node fault ever hits that one."""
         return list(self.entrances.values())
 
     @cached_property
     def components(self) -> Sequence[Component]:
-        """Everything that must be whole: each entry of the profile, and what customers get."""
+        """Everything that must be healthy: each entry of the profile, and the end-to-end check."""
         return [*(component_of(self.profile, name)(self, name) for name in self.profile.entries), Customers(self)]
 
     @property
     def workloads(self) -> Sequence[Workload]:
-        """Each entry of the profile."""
         return [one for one in self.components if isinstance(one, Workload)]
 
     def the(self, kind: type[Kind], name: str = "") -> Kind:
@@ -249,7 +247,7 @@ class Installation:
 
     @property
     def serving(self) -> Sequence[str]:
-        """The names of the workloads that serve the website, from the entrance inwards. Raises Unknown without any."""
+        """The names of the workloads that serve the website, from the Ingress inwards. Raises Unknown without any."""
         if not self.profile.web or not self.profile.site.workloads:
             raise Unknown("the profile names no workload that serves a website (key `workloads` of the section `web`)")
         return self.profile.site.workloads
@@ -271,21 +269,20 @@ class Installation:
 
     @cached_property
     def addresses(self) -> Addresses:
-        """The internal addresses."""
         return Addresses(self.cluster, self.profile, self.parts)
 
     @cached_property
     def exchanges(self) -> Mapping[str, Callable[[str, float], str]]:
-        """One exchange with an instance of each entry in its own protocol; what is wrong with its answer."""
+        """For each entry, a ping of one pod in its own protocol, which returns the error if any."""
         return {one.name: one.silence for one in self.workloads}
 
     def instance(self, pod: Pod, part: str = "") -> PodClient:
-        """The way straight to one instance, of the application unless another one is named, past entrance and front."""
+        """A client for one pod, of the application unless another workload is named, bypassing Ingress and proxies."""
         port = self.profile.entry(part or self.application).port
         return PodClient(self.observer, pod, port, self.profile.site.host, self.run)
 
     def service(self, part: str) -> InClusterClient:
-        """The way to whichever instance of a workload its Service chooses. ValueError when it has none."""
+        """A client for a workload's Service. ValueError when it has none."""
         services = self.profile.entry(part).services
         if not services:
             raise ValueError(f"the profile names no Service in front of the {part}")
@@ -294,7 +291,7 @@ class Installation:
 
     @cached_property
     def website(self) -> InClusterClient:
-        """The website from inside the cluster: through its Service where customers use that, else the entrance."""
+        """An in-cluster client for the website: through its Service if that is its address, else the Ingress."""
         site = self.profile.site
         if site.host.partition(":")[0] in self.profile.entry(self.application).services:
             return self.service(self.application)
@@ -336,7 +333,7 @@ class InClusterClient:
         self._observer, self._run = observer, run
 
     def send(self, method: str, path: str, body: Any = None, headers: Any = None, within: float = _ANSWER_S) -> Answer:
-        """One exchange, as through the entrance."""
+        """One request, with the same interface as IngressClient."""
         call = numbered(Call(method, path, body, headers or {}), self._run, Host=self.host)
         came = self._observer.ask_http(self.base + path, method=method, headers=call.headers, json=body, within=within)
         return _answer(call, came)
@@ -353,7 +350,7 @@ class InClusterClient:
 
 
 class PodClient(InClusterClient):
-    """Straight to one instance, from inside the cluster."""
+    """A client for one pod, from inside the cluster."""
 
     def __init__(self, observer: Observer, pod: Pod, port: int, host: str, run: str) -> None:
         super().__init__(observer, f"http://{pod.ip}:{port}", host, run)
@@ -374,7 +371,7 @@ def _answer(call: Call, came: HttpAnswer) -> Answer:
 
 
 def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
-    """The address of each machine that carries a ready entrance. Raises Unknown when there is none."""
+    """The address of each node with a ready ingress controller pod. Raises Unknown when there is none."""
     pods = cluster.list("pods", namespace)
     carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body) and is_ingress_pod(body)}
     nodes = [body for body in cluster.list("nodes") if body["metadata"]["name"] in carrying]
@@ -385,7 +382,7 @@ def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
 
 
 def is_ingress_pod(pod: Json) -> bool:
-    """Whether it has its machine's port for HTTP or HTTPS, whichever ingress controller it is."""
+    """Whether it has hostPort 80 or 443, whichever ingress controller it is."""
     return any(port.get("hostPort") in (80, 443) for one in pod["spec"]["containers"] for port in one.get("ports", ()))
 
 

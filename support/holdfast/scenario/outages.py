@@ -1,4 +1,4 @@
-"""Every time in which the customers of a scenario were not served, whether or not one of its sentences asks."""
+"""Every outage of a scenario's traffic, whether or not a step asks about it."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from holdfast.observer.attempts import Attempt
 from holdfast.report.outages import Outage
 from holdfast.scenario.traffic import Traffic
 
-_NOTICED_S = 0.5  # seconds: beside the longest outage, a shorter one is told by the share of those turned away
+_NOTICED_S = 0.5  # seconds: beside the longest outage, a shorter one shows only in the error rate
 
 
 def outages_of(traffic: Traffic) -> list[Outage]:
-    """Those of the customers who fared worst since the first mark: the longest, then the others in their order.
+    """Those of the probe that fared worst since the first mark: the longest, then the others in their order.
 
-    Empty when they were not observed to their end, or nothing was done to their system.
+    Empty when the traffic was not observed to its end, or nothing was done to the system.
     """
     journal = traffic.journal
     if journal is None or journal.interrupted or not journal.marks:
@@ -42,9 +42,9 @@ def _outages(who: str, attempts: Sequence[Attempt], since: float) -> list[Outage
 
 
 def _between_successes(attempts: Sequence[Attempt], since: float) -> Iterator[tuple[float, float]]:
-    """For how long nobody was served, at least and at most, counted as in holdfast.observer.downtime.
+    """Lower and upper bound of each time without a success, counted as in holdfast.observer.downtime.
 
-    Here any success ends an outage: where every other customer is served, the system is not away.
+    Here any success ends an outage: where every other request succeeds, the system is not down.
     """
     last_good, failed = since, list[Attempt]()
     for one in sorted(attempts, key=lambda one: one.start):

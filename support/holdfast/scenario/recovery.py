@@ -1,4 +1,4 @@
-"""Full strength: what a system must have again after every fault, by itself."""
+"""Checks full recovery: what a system must regain by itself after every fault."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def read_strength(system: Installation, deadline: Deadline, before: Mapping[str,
 
 
 def sizes(system: Installation) -> dict[str, int]:
-    """To how many instances everything is set that an autoscaler sizes. The other sizes are settings like any other."""
+    """The desired replicas of each autoscaled workload. Other replica counts are settings like any other."""
     scaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
     return {name: system.parts.state(name).desired for name in scaled}
 
@@ -46,20 +46,20 @@ def _grown(system: Installation, before: Mapping[str, int]) -> list[str]:
 
 
 def is_full() -> ComplaintMatcher[SystemHealth]:
-    """Matches when every component is whole."""
+    """Matches when every component is healthy."""
     return without_complaints("every component whole, with all its instances", lambda seen: seen.problems)
 
 
 @dataclass(slots=True)
 class Restarts:
-    """How often each instance had restarted before the first fault, and which of them a fault may have restarted."""
+    """How often each pod had restarted before the first fault, and which of them a fault may have restarted."""
 
     before: Mapping[str, tuple[str, str, int]]  # uid -> part, name and count
-    explained: set[str] = field(default_factory=set)  # names of instances that a fault has hit
+    explained: set[str] = field(default_factory=set)  # names of pods that a fault has hit
     since: str = ""  # when they were counted, as Kubernetes writes a time
 
     def unexpected(self, system: Installation) -> list[str]:
-        """Instances that have restarted although no fault hit them, each with why."""
+        """Pods that have restarted although no fault hit them, each with why."""
         found = []
         for pod in all_pods(system):
             _, name, count = self.before.get(pod.uid, ("", pod.name, 0))
@@ -69,29 +69,27 @@ class Restarts:
         return found
 
     def _dependence(self, system: Installation, pod: Pod) -> str:
-        """Which failure made the liveness check of a sound instance fail; empty when that is not why it restarted."""
+        """The dependency that failed a healthy pod's liveness probe; empty when that is not why it restarted."""
         told = [
             str(one["message"])
             for one in failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
             if last_timestamp(one) >= self.since
         ]
         hit = dict.fromkeys(part for part, name, _ in self.before.values() if name in self.explained)
-        if not hit or not any("will be restarted" in one for one in told):  # as the machine says that this was why
+        if not hit or not any("will be restarted" in one for one in told):  # the kubelet's words for a failed probe
             return ""
         answers = [one for one in told if "will be restarted" not in one]
-        # A check that was answered has said no. One that was not may have waited, or found an instance that hung.
+        # A probe that was answered got a refusal. One that was not may have waited on the dependency, or the pod hung.
         refusals = [one for one in answers if not _UNANSWERED.search(one)]
         doubt = "" if refusals else ", or the instance could not answer at all"
         return f"its liveness check depends on the {' and '.join(hit)}{doubt}: {'; '.join((refusals or answers)[:1])}"
 
 
 def count_restarts(system: Installation) -> Restarts:
-    """The counts of all instances now."""
     parts = {part: system.parts.pods(part) for part in system.profile.entries}
     counts = {pod.uid: (part, pod.name, pod.restarts) for part, pods in parts.items() for pod in pods}
     return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
 
 
 def none_unexpected() -> ComplaintMatcher[Sequence[str]]:
-    """Matches an empty list of unexpected restarts."""
     return without_complaints("no restart that no fault explains", lambda found: found)

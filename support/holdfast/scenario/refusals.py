@@ -1,4 +1,4 @@
-"""What somebody tried and must not get: how it was refused, and whether anything stored has changed by it."""
+"""Requests that must be refused: how they were refused, and whether they changed anything stored."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Requests
 
-_EVERY_S = 1.0  # seconds between two looks at what must not change
+_EVERY_S = 1.0  # seconds between two polls at what must not change
 _SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # of three words at least
 # Addresses, names of classes and functions, and pieces of code.
 _TECHNICAL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error|Exception|[\[\]{}<>=])\S*")
@@ -27,10 +27,9 @@ class Reason:
     status: int
     told: Mapping[str, object] = field(default_factory=dict)  # what the answer must say beside it
     elsewhere: Mapping[str, int] = field(default_factory=dict)  # path -> its own status for the same reason
-    also: Sequence[Reason] = ()  # other ways in which the system says the same
+    also: Sequence[Reason] = ()  # other responses with the same meaning
 
     def fits(self, answer: Answer) -> bool:
-        """Whether this answer refuses for this reason."""
         status = self.elsewhere.get(answer.path, self.status)
         told = answer.status == status and all(answer.told(name) == value for name, value in self.told.items())
         return told or any(one.fits(answer) for one in self.also)
@@ -60,7 +59,7 @@ class Tried:
 
 
 class Forbidden:
-    """Something that somebody tried in this scenario and must not get."""
+    """Something that was tried in this scenario and must be refused."""
 
     def title(self) -> str:
         """What was tried, as the subject of a sentence."""
@@ -77,7 +76,7 @@ def _nobody_looked() -> Sequence[str]:
 
 @dataclass(frozen=True, slots=True)
 class Attempt(Forbidden):
-    """Everything that somebody tried to get from a service at one time."""
+    """All requests of one attempt to get something from a service."""
 
     what: str  # as the subject of a sentence, such as "Signing in with a wrong password"
     tried: Sequence[Tried]
@@ -88,7 +87,6 @@ class Attempt(Forbidden):
         return f"{self.what}, {len(self.tried)} times"
 
     def title(self) -> str:
-        """As it was named."""
         return self.what
 
     def complaints(self, reason: Reason) -> Sequence[str]:
@@ -99,7 +97,7 @@ class Attempt(Forbidden):
 
 @dataclass(frozen=True, slots=True)
 class Asked(Requests, Forbidden):
-    """One kind of question, asked once or often. An answer may be a refusal: what it says is another question."""
+    """One kind of request, sent once or often. A refusal counts as a response here."""
 
     unserved: ClassVar[str] = "Not everybody had an answer in time"
     what: str  # as the subject of a sentence
@@ -109,23 +107,20 @@ class Asked(Requests, Forbidden):
         return f"{self.what}: {len(self.answers)} answers {sorted({answer.status for answer in self.answers})}"
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """See Answers."""
         late = [one for one in self.answers if one.error or one.seconds > limit]
         found = [f"{one.path}: {one.error or 'an answer'} after {one.seconds:.2f} s" for one in late]
         return found if self.answers else ["nobody asked"]
 
     def title(self) -> str:
-        """See Forbidden."""
         return self.what
 
     def complaints(self, reason: Reason) -> Sequence[str]:
-        """See Forbidden."""
         found = [text for answer in self.answers for text in Tried(self.what, answer).complaints(reason)]
         return found if self.answers else ["nobody asked"]
 
 
 def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
-    """The column of mistakes. Raises Unknown when the sentence came without one, or names a mistake nobody knows."""
+    """The table's column `mistake`. Raises Unknown when the step has none, or it names an unknown mistake."""
     names = [str(row["mistake"]) for row in table] if table is not None else []
     if not names or set(names) - set(known):
         raise Unknown(f"the sentence needs a table of mistakes; known are {', '.join(known)}")

@@ -1,4 +1,4 @@
-"""The internal addresses: do they lead to the living parts they should, and does anybody listen there?"""
+"""Checks Services: that their endpoints are the ready pods they should be, and that those listen."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from holdfast.scenario.workloads import Parts
 
 @dataclass(frozen=True, slots=True)
 class Arrival:
-    """Where somebody arrives who calls a Service: one of the instances behind one of its ports."""
+    """One endpoint of one port of a Service."""
 
     service: str
     port: int  # that is called
     ip: str
-    target: int  # port of the instance
+    target: int  # the pod's port
 
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """One Service beside the instances that it should lead to."""
+    """One Service beside the pods that should be its endpoints."""
 
     name: str
     exists: bool
@@ -33,13 +33,13 @@ class Address:
     agreed_ports: frozenset[int]
     leads_to: frozenset[str]
     should_lead_to: frozenset[str]
-    part: str = ""  # the profile's word for who is behind it
+    part: str = ""  # the profile's name for its workload
     arrivals: Sequence[Arrival] = ()  # of its agreed ports
-    strangers: Mapping[str, str] = field(default_factory=dict)  # address -> pod that no workload of the part owns
-    owner: str = ""  # the workload that the instances belong to, such as "Deployment orders"
+    strangers: Mapping[str, str] = field(default_factory=dict)  # address -> pod that does not belong to that workload
+    owner: str = ""  # the workload that the pods belong to, such as "Deployment orders"
 
     def complaints(self) -> list[str]:
-        """Where it leads wrongly; empty when it leads to all living instances and to nobody else."""
+        """Empty when its endpoints are all ready pods of its workload and no others."""
         if not self.exists:
             return [f"the address {self.name} does not exist"]
         found = []
@@ -57,7 +57,7 @@ class Address:
         return found
 
     def intrusions(self) -> list[str]:
-        """Pods that get a share of what is meant for the part because they carry its labels, such as those of a job."""
+        """Foreign pods that get a share of its traffic because they carry its labels, such as those of a Job."""
         return [
             f"the Service {self.name} also leads to pod {pod}, which does not belong to the {self.owner}"
             for pod in self.strangers.values()
@@ -83,11 +83,10 @@ class Addresses:
         self._namespace = profile.cluster.namespace
 
     def read(self) -> list[Address]:
-        """Every address of the profile."""
         return [self._read(agreed) for agreed in self._agreed()]
 
     def arrivals(self, service: str) -> list[Arrival]:
-        """Where each port of a Service leads. Raises NotFound."""
+        """The endpoints of each port of a Service. Raises NotFound."""
         return _arrivals(self._cluster.get("services", service, self._namespace), self._slices(service))
 
     def pods_behind(self, service: str) -> set[str]:
@@ -95,7 +94,7 @@ class Addresses:
         return set(_behind(self._slices(service)).values()) - {""}
 
     def in_front_of(self, part: str) -> list[str]:
-        """The Services that lead to a workload: those of the profile, else all that select one of its instances."""
+        """The Services of a workload: those of the profile, else all that select one of its pods."""
         if named := self._profile.entry(part).services:
             return list(named)
         labels = [pod.labels.items() for pod in self._parts.pods(part)]
@@ -123,7 +122,7 @@ class Addresses:
         ports = frozenset(int(port["port"]) for port in service["spec"].get("ports", []))
         slices = self._slices(agreed.service)
         behind = _behind(slices)
-        # One that leads to nobody else is not shared with strangers: it is wrong altogether.
+        # A Service with none of its own pods is not shared with foreign ones: it is wrong altogether.
         shared = behind.keys() & should
         own = {pod.name for pod in pods}
         strangers = {ip: pod for ip, pod in behind.items() if shared and pod and pod not in own}
@@ -138,7 +137,7 @@ class Addresses:
 
 
 def _behind(slices: Iterable[Json]) -> dict[str, str]:
-    """Address -> pod, of everybody who is sent requests; the pod is empty where nobody tells it."""
+    """Address -> pod, of every ready endpoint; the pod is empty where there is no targetRef."""
     entries = [entry for body in slices for entry in body.get("endpoints") or [] if _serves(entry)]
     return {ip: entry.get("targetRef", {}).get("name", "") for entry in entries for ip in entry["addresses"]}
 
@@ -153,9 +152,9 @@ def _arrivals(service: Json, slices: Sequence[Json]) -> list[Arrival]:
 
 
 def _targets(spec: Json, body: Json) -> dict[int, int]:
-    """Port of a Service -> that of the instances in one of its slices; without those that no instance has."""
+    """Service port -> target port in one EndpointSlice; without those that no pod has."""
     called = {one.get("name") or "": int(one["port"]) for one in spec.get("ports") or []}
-    if spec.get("clusterIP") == "None":  # the name leads to the instances themselves: the port stays the same
+    if spec.get("clusterIP") == "None":  # headless: the name resolves to the pods, and the port stays the same
         return {port: port for port in called.values()}
     targets = {one.get("name") or "": one.get("port") for one in body.get("ports") or []}
     return {port: int(targets[name]) for name, port in called.items() if targets.get(name)}
@@ -166,7 +165,7 @@ def _serves(entry: Json) -> bool:
 
 
 def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
-    """Matches when every address exists and leads to exactly the ready parts behind it."""
+    """Matches when every Service exists and its endpoints are exactly its workload's ready pods."""
 
     def complaints(addresses: Sequence[Address]) -> list[str]:
         if not addresses:
@@ -177,7 +176,7 @@ def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
 
 
 def unheard(observer: Observer, arrivals: Iterable[Arrival]) -> list[str]:
-    """Which of these Services lead to a port where nobody listens."""
+    """The Services whose target port has no listener."""
     called = list(arrivals)
     refused = observer.refusing({(one.ip, one.target) for one in called})
     found: dict[str, set[str]] = {}

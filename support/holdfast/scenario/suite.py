@@ -1,4 +1,4 @@
-"""What a run has, made once and never changed: settings, profile, cluster, platform, limits, and the observer."""
+"""What a run has, made once and never changed: settings, profile, cluster, provider, limits, and the observer."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ T = TypeVar("T")
 
 
 class Component(Protocol):
-    """Something that the system consists of, such as its database, which knows whether it is whole."""
+    """A component of the system, such as its database, which can check its own health."""
 
     name: str  # as the profile calls it
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """What is wrong now; empty when it is whole."""
+        """What is wrong now; empty when it is healthy."""
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """Which of it forbids to break anything now. What is only set wrongly does not: the promises judge that."""
@@ -39,17 +39,17 @@ class FaultSession(Protocol):
         """Injects and ends."""
 
     def check_lease(self) -> None:
-        """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
+        """Raises Refusal when this run's Lease has expired, or another actor has reverted its faults."""
 
     def release(self) -> None:
         """Gives the cluster free for other runs."""
 
 
 class Lazy(Generic[T]):
-    """Something that is made when somebody first asks for it: many scenarios never do.
+    """A value that is made on first use: many scenarios never need it.
 
-    What could not be made is not tried again, because a run would wait for it in each of its scenarios; only a call to
-    the cluster that failed may go well the next time.
+    A failure is not retried, because a run would wait for it in each of its scenarios; only a failed API call may
+    succeed the next time.
     """
 
     def __init__(self, make: Callable[[], T]) -> None:
@@ -60,7 +60,7 @@ class Lazy(Generic[T]):
 
     @property
     def made(self) -> T | None:
-        """What was made, None while nobody has asked."""
+        """The value, None before its first use."""
         return self._made
 
     def __call__(self) -> T:
@@ -92,7 +92,7 @@ class Once:
         self._done: set[str] = set()
 
     def first(self, what: str) -> bool:
-        """Whether nobody has asked this before; of several who ask at the same time one is the first."""
+        """True for the first call with this key; thread-safe."""
         with self._lock:
             new = what not in self._done
             self._done.add(what)
@@ -115,7 +115,7 @@ class Suite:
     set_up: dict[str, str] = field(default_factory=dict)
 
     def check_lease(self) -> None:
-        """See FaultSession: what is seen from then on tells nothing."""
+        """Raises Refusal once the Lease is lost: later observations prove nothing."""
         if self.faults.made:
             self.faults.made.check_lease()
 

@@ -1,4 +1,4 @@
-"""Whoever writes or looks while something breaks: open-loop probes inside the cluster, whatever the system does."""
+"""The traffic during a fault: open-loop probes inside the cluster, which keep their rate whatever the system does."""
 
 from __future__ import annotations
 
@@ -22,59 +22,59 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 
-# Probes of the suite's own, and those of customers at each instance in turn.
+# holdfast's own probes, and the system's probe that addresses each pod in turn.
 DIRECT, MINORITY, CACHE, INSTANCES = "direct", "minority", "copied", "instances"
-DENSE = "dense"  # further customers, who come only while a fault is in effect
-THROUGH = "through"  # before the name of each entrance: those who look through it
+DENSE = "dense"  # extra traffic, only while a fault is in effect
+THROUGH = "through"  # prefix of the probes through each ingress node
 
-# Of the suite's own probes, for pictures; a system says what its customers do.
+# Chart titles of holdfast's own probes; a system names its own.
 _TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its machine", CACHE: "copied cache writes"}
 
-# What was done to the system while customers came.
+# The phases of the traffic.
 NORMAL, _SINCE = "in normal operation", "while something was broken, changed or repaired"
 
 IN_RELEASE = 3000  # requests, as most catalogues promise: a slower pace takes longer
 LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
-_REACHED_S = 60.0  # seconds until the agent of a machine that was cut off can be reached again
+_REACHED_S = 60.0  # seconds until the agent on a partitioned node can be reached again
 _STOP_S = 30.0  # seconds until attempts under way have ended: the longest deadline is 12 s
 
 
 @dataclass(slots=True)
 class Traffic:
-    """Probes under way, and what they write to."""
+    """Running probes, and the ledger that they write to."""
 
     run: ProbeRun
     ledger: str
     leading: str  # the probe that verdicts are about
     journal: Journal | None = None  # set when the run has ended
-    others: list[ProbeRun] = field(default_factory=list)  # runs on other machines or begun later
-    instances: list[str] = field(default_factory=list)  # names of the instances that are sold at in turn
+    others: list[ProbeRun] = field(default_factory=list)  # runs on other nodes or begun later
+    instances: list[str] = field(default_factory=list)  # names of the pods that the probe INSTANCES addresses in turn
     settled_until: float = float("inf")  # all attempts that began before had ended when `settle` was content
     needed: int = NEEDED  # confirmed attempts before and after a fault without which nothing is said
     beside: Sequence[str] = ()  # probes of the same pace as the leading one: a verdict is about the worst of them
     needed_writes: int = NEEDED  # the same of what they write, where only some of them do
     needed_in_failure: int = 150  # the same of requests from a fault on: 15 seconds at the slowest pace
-    needed_in_release: int = IN_RELEASE  # the same of requests while instances are replaced
+    needed_in_release: int = IN_RELEASE  # the same of requests while pods are replaced
     needed_in_effect: int = 30  # of those, while the fault is in effect: three seconds at the slowest pace
     titles: Mapping[str, str] = field(default_factory=dict)  # probe -> what it does, for pictures
     must_write: list[str] = field(default_factory=list)  # probes that say nothing unless they tried during the fault
     abandoned: bool = False  # whether the observer was lost before it could be read to the end
     who: str = "customers"
     written: str = "writes"  # what is confirmed to them
-    members: Workload | None = None  # who confirms, where that is told by address only
+    members: Workload | None = None  # the store, where confirmations name a member by address only
     names: dict[str, str] = field(default_factory=dict)  # by address: of those members that were seen
     groups: Mapping[str, str] = field(default_factory=dict)  # probe -> whose it is, where each group is judged alone
-    promised_gap: float | None = None  # seconds for which a sentence has allowed that nobody is served
+    promised_gap: float | None = None  # seconds without a success that a step has allowed
 
-    # What only customers of a system can do.
+    # Hooks for a system's own traffic.
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """What the database member at this address has of the customers' own writes. Raises QuestionFailed."""
+        """The system's own writes on the database member at this address. Raises QuestionFailed."""
         del host
         return ()
 
     def listed(self) -> Iterable[StoredRow] | None:
-        """The customers' own writes as their system lists them; None when it lists nothing."""
+        """The system's own writes as it lists them; None when it lists nothing."""
         return None
 
     def request(self) -> tuple[str, Mapping[str, str]]:
@@ -82,20 +82,20 @@ class Traffic:
         raise Unknown("these customers ask for no page")
 
     def explain(self, told: Collection[str]) -> Sequence[str]:
-        """What it means that customers were told this, where only their system knows it."""
+        """The causes behind these error texts, where only the system knows them."""
         del told
         return ()
 
     def noticed(self, attempt: Attempt) -> Attempt:
-        """An attempt as its customer has seen it, to whom it does not matter who has answered."""
+        """An attempt as a client sees it, which does not care what has answered."""
         return attempt
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
-        """Others look through each of these entrances, name -> address. Raises Unknown when they cannot."""
+        """Starts a probe through each of these ingress nodes, name -> address. Raises Unknown when it cannot."""
         raise Unknown(f"these customers cannot choose between entrances: {', '.join(entrances)}")
 
     def thicken(self, within: float) -> None:
-        """More customers come from now on, as the probe DENSE, where the system has such; returns when they do."""
+        """Starts the probe DENSE, where the system has one, and returns when it runs."""
 
     def thin_out(self) -> None:
         """Those of `thicken` go again."""
@@ -105,7 +105,7 @@ class Traffic:
 
     @property
     def writers(self) -> Sequence[str]:
-        """Every probe whose confirmed writes are looked for again, that of the customers first."""
+        """Every probe whose confirmed writes are read back, the leading one first."""
         return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY)))
 
     @property
@@ -146,7 +146,7 @@ class Traffic:
             eventually(lambda _: look(), enough, within, "Confirmed", retrying=(ObserverError,))
 
     def _steady(self) -> int:
-        """Confirmed in a row before the fault; what failed while the customers warmed up says nothing of the fault."""
+        """Confirmed in a row before the fault; failures during the warm-up say nothing of the fault."""
         rows = [newest_row(self.run.attempts(name)) for name in (self.leading, *self.beside)]
         confirmed = min(row.confirmed for row in rows)
         if confirmed >= self.needed:
@@ -161,9 +161,9 @@ class Traffic:
         return confirmed
 
     def stop(self) -> Journal:
-        """Ends the customers' probes, waits for what is under way, reads everything. A second call does nothing more.
+        """Stops the probes, waits for attempts in flight, and reads everything. Idempotent.
 
-        Probes on a machine that cannot be reached now go on; `stop_all` waits for them.
+        Probes on an unreachable node go on; `stop_all` waits for them.
         """
         if self.journal is None:
             self.journal = self.run.stop(_STOP_S)
@@ -171,7 +171,7 @@ class Traffic:
         return self.journal
 
     def stop_all(self) -> Journal:
-        """Ends every probe, also those on a machine that was cut off. Raises Unknown when one stays out of reach."""
+        """Ends every probe, also those on a node that was cut off. Raises Unknown when one stays out of reach."""
         nobody: ComplaintMatcher[int] = without_complaints(
             "no probe running", lambda left: [] if left == 0 else [f"{left} are out of reach"]
         )
@@ -179,13 +179,13 @@ class Traffic:
         try:
             eventually(lambda _: self._stop_others(), nobody, _REACHED_S, "A machine with probes stays out of reach")
         except Broken as broken:
-            raise Unknown(str(broken)) from broken  # it says nothing of the shop
+            raise Unknown(str(broken)) from broken  # it says nothing of the system
         return journal
 
     def attempts(self, *probes: str) -> list[Attempt]:
         """All attempts of these probes on the clock of the main run, of every run, by planned time.
 
-        Of a machine that cannot be reached now, those that were read before.
+        Of an unreachable node, those that were read before.
         """
         journal = self.journal or self.run.read()  # what has ended is not asked for again
         found = [attempt for name in probes for attempt in journal.attempts(name)]
@@ -197,7 +197,7 @@ class Traffic:
         return sorted(self.named(found), key=lambda attempt: attempt.planned)
 
     def named(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
-        """Each with the name of the instance that has answered, also of one whose address somebody else has now."""
+        """Each with the name of the pod that answered, even if another pod has its address now."""
         if self.members is None:
             return attempts
         if {one.answered_by for one in attempts} - {"", *self.names, *self.names.values()}:
@@ -240,7 +240,7 @@ def _stop(traffic: Traffic) -> None:
 
 
 def _answers(traffic: Traffic, name: str) -> Iterator[Answers]:
-    """How quickly customers were served before anything was done to their system, and from then on."""
+    """Response times before anything was done to the system, and from then on."""
     journal = traffic.stop()
     attempts = [one for one in journal.attempts(name) if one.start >= journal.steady_since]
     begun = bisect_left(attempts, min(journal.marks.values(), default=inf), key=lambda one: one.planned)

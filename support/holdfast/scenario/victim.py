@@ -1,4 +1,4 @@
-"""What a feature can let something happen to, and the faults behind its words."""
+"""The targets that a feature can name, and the faults behind its words."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Workloads: how many instances there should be, how many are ready, and what is wrong with the others."""
+"""Workloads and their pods: how many there should be, how many are ready, and what is wrong with the others."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Pod:
-    """One living instance, as Kubernetes tells of it."""
+    """One pod that has not finished."""
 
     name: str
     uid: str
@@ -47,7 +47,6 @@ class Pod:
 
 
 def read_pod(body: Json) -> Pod:
-    """An instance from the object that Kubernetes shows."""
     metadata, status = body["metadata"], body.get("status", {})
     labels = metadata.get("labels", {})
     ready = [entry for entry in status.get("conditions", []) if (entry["type"], entry["status"]) == ("Ready", "True")]
@@ -86,7 +85,7 @@ def _last_end(body: Json) -> str:
 
 @dataclass(frozen=True, slots=True)
 class PartState:
-    """One part of the profile beside what is there of it."""
+    """One workload of the profile beside its live state."""
 
     word: str  # the profile's word for it, such as "scheduler"
     name: str  # the workload's name
@@ -94,18 +93,18 @@ class PartState:
     wanted: int  # what the profile promises, or what the autoscaler asks for within its bounds
     desired: int  # what the workload itself is set to
     exact: bool  # whether more than `wanted` is wrong, too
-    revision: str  # hash of the present template; empty when it cannot be told
+    revision: str  # hash of the present template; empty when unknown
     pods: Sequence[Pod]
     changed: datetime | None  # when the workload last made progress
 
     @property
     def ready(self) -> list[Pod]:
-        """Instances that are ready, of the present revision, and not about to leave."""
+        """Pods that are ready, of the present revision, and not terminating."""
         return [pod for pod in self.living if pod.ready and pod.revision == (self.revision or pod.revision)]
 
     @property
     def living(self) -> list[Pod]:
-        """Instances that are not about to leave."""
+        """Pods that are not terminating."""
         return [pod for pod in self.pods if not pod.leaving]
 
     @property
@@ -114,7 +113,7 @@ class PartState:
         return self.name if self.word in self.name else f"{self.word} {self.name}"
 
     def complaints(self) -> list[str]:
-        """What is wrong; empty when the part is complete."""
+        """What is wrong; empty when the workload is complete."""
         title = self.title
         if not self.exists:
             return [f"{title} is missing"]
@@ -134,26 +133,25 @@ class PartState:
 
 
 class Parts:
-    """Reads the parts of the profile from the cluster."""
+    """Reads the workloads of the profile from the cluster."""
 
     def __init__(self, cluster: Cluster, profile: Profile) -> None:
         self._cluster, self._profile = cluster, profile
         self.namespace = profile.cluster.namespace
 
     def bodies(self, word: str) -> list[Json]:
-        """The instances of a part as Kubernetes shows them; those on their way out included."""
+        """The API objects of a workload's pods, terminating ones included."""
         return instances(self._cluster, self.namespace, self._profile.entry(word))
 
     def pods(self, word: str) -> list[Pod]:
-        """The instances of a part; those on their way out included."""
+        """Terminating ones included."""
         return [self._read(body) for body in self.bodies(word)]
 
     def ready_pods(self, word: str) -> list[Pod]:
-        """The instances of a part that are ready and stay."""
+        """Ready and not terminating."""
         return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
 
     def state(self, word: str) -> PartState:
-        """A part as it stands."""
         part = self._profile.entry(word)
         try:
             workload = self._cluster.get(f"{part.kind.lower()}s", part.name, self.namespace)
@@ -167,11 +165,10 @@ class Parts:
         )
 
     def states(self) -> list[PartState]:
-        """All parts of the profile."""
         return [self.state(word) for word in self._profile.entries]
 
     def _read(self, body: Json) -> Pod:
-        """An instance whose containers are started again and again is in trouble also while they run."""
+        """A crash-looping pod is in trouble also while its containers run."""
         pod = read_pod(body)
         restarted = [one for one in crash_looping(body.get("status", {})) if self._cluster.now() < one.until]
         faults = history.spans(self._cluster) if restarted else ()
@@ -205,13 +202,13 @@ def _last_progress(workload: Json) -> datetime | None:
 
 
 def since_delivery(states: Sequence[PartState], now: datetime) -> float:
-    """Seconds since the last rollout of any part."""
+    """Seconds since the last rollout of any workload."""
     changes = [state.changed for state in states if state.changed]
     return (now - max(changes)).total_seconds() if changes else float("inf")
 
 
 def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
-    """Matches when every part is there in its number, ready and of the present revision; an empty list never is."""
+    """Matches when every workload has its pods, ready and of the present revision; never an empty list."""
 
     def complaints(states: Sequence[PartState]) -> list[str]:
         if not states:
@@ -222,7 +219,7 @@ def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
 
 
 class Workload:
-    """One entry of the profile: whether it is complete, whether an instance answers, and how one is hit by a fault."""
+    """One entry of the profile: whether it is complete, whether a pod answers, and how one is hit by a fault."""
 
     def __init__(self, system: Installation, name: str) -> None:
         self.system, self.name = system, name
@@ -236,25 +233,24 @@ class Workload:
 
     @property
     def processes(self) -> Sequence[Processes]:
-        """Those of its own entry."""
         return self.processes_of(self.entry)
 
     def pods(self) -> list[Pod]:
-        """Its instances; those on their way out included."""
+        """Terminating ones included."""
         return self.system.parts.pods(self.name)
 
     def ready_pods(self) -> list[Pod]:
-        """Its instances that are ready and stay."""
+        """Ready and not terminating."""
         return self.system.parts.ready_pods(self.name)
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """See Component: all its instances are there, and none is about to leave."""
+        """Pods that are missing, not ready or terminating."""
         del deadline  # the cluster answers at once
         state = self.system.parts.state(self.name)
         return [*state.complaints(), *(f"{pod.name} is leaving still" for pod in state.pods if pod.leaving)]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """See Component. Instances may come and go at any time."""
+        """Nothing: the pods of a stateless workload may come and go at any time."""
         del deadline
         return []
 
@@ -271,9 +267,9 @@ class Workload:
         raise Unknown(f"holdfast cannot ask {pod.name} where it keeps its data")
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
-        """What is wrong with the answer at this address; empty when it is good or there is none.
+        """Pings this address and returns the error; empty when it answers well or has no health check.
 
-        `port`: where a caller arrives, if that is not known to be the instance's own.
+        `port`: the Service's target port, if that is not known to be the pod's own.
         """
         if self.entry.grpc and port != self.entry.port:
             place, port = f"{ip}:{port or self.entry.grpc}", 0
@@ -281,7 +277,7 @@ class Workload:
                 return wrong
         if not self.entry.health:
             return ""
-        # A proxy's own page is for nobody in particular; under the site's name it would be the application's.
+        # No Host for a proxy's own health page: under the site's name it would be the application's.
         hosts = [site.host for site in self.system.profile.web.values() if site.workloads[-1:] == [self.name]]
         headers = {"Host": hosts[0]} if hosts else {}
         url = f"http://{ip}:{port or self.entry.port}{self.entry.health}"
@@ -289,11 +285,11 @@ class Workload:
         return "" if came.status == 200 else f"answers {came.status or came.error}"
 
     def place(self, pod: Pod) -> Place:
-        """Where the work of an instance is done."""
+        """The pod's main container."""
         return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
 
     def lost(self, pod: Pod, loss: str = "deleted gently") -> Fault:
-        """An instance is lost: "deleted gently"; "killed" and restarted in its pod; or killed and "deleted"."""
+        """A pod is lost: "deleted gently"; "killed" and restarted in its pod; or killed and "deleted"."""
         if loss in ("killed", "crashed"):
             return ProcessesKilled(self.place(pod), self.processes)
         if loss == "deleted gently":
@@ -301,15 +297,15 @@ class Workload:
         return PodsKilled(self.system.namespace, [pod.name])
 
     def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
-        """These instances are taken away, so that so many are left; after so many seconds it gets new ones."""
+        """Scales down to `left` pods, which removes these, and up again after `seconds`."""
         names, kind = [pod.name for pod in pods], f"{self.entry.kind.lower()}s"
         return ScaledDown(self.system.namespace, kind, self.entry.name, names, seconds, left)
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """Instances stop without ending, and go on by themselves after so many seconds."""
+        """SIGSTOP for these pods; they resume by themselves after `seconds`."""
         return ProcessesFrozen([self.place(pod) for pod in pods], self.processes, seconds)
 
 
 def all_pods(system: Installation) -> list[Pod]:
-    """The instances of everything that the profile names."""
+    """The pods of everything that the profile names."""
     return [pod for name in system.profile.entries for pod in system.parts.pods(name)]

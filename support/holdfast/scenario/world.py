@@ -26,7 +26,7 @@ if TYPE_CHECKING:  # the world knows no component: it only carries them
 T = TypeVar("T")
 Kind = TypeVar("Kind", bound=Component)
 
-# "Look again": the cluster, the observer or a database member did not answer this time.
+# Errors that are retried: the API server, the observer or a database member did not answer this time.
 _PASSING = (ApiError, ObserverError, QuestionFailed, Unknown)
 
 
@@ -70,7 +70,7 @@ class World:
     """Everything that one scenario knows."""
 
     suite: Suite
-    installation: Installation = field(init=False)  # set by whoever makes the world, who knows the system
+    installation: Installation = field(init=False)  # set by the runner, which knows the system
     scenario: str  # short name in everything that the scenario creates, such as js205
     subject: str = ""  # the entry of the profile that it speaks of; empty: the whole platform
     changes_before: int = 0  # changes that the suite had made in the cluster when the scenario began
@@ -86,7 +86,6 @@ class World:
 
     @property
     def components(self) -> Sequence[Component]:
-        """Everything that the system consists of."""
         return self.installation.components
 
     def the(self, kind: type[Kind], name: str = "") -> Kind:
@@ -95,7 +94,7 @@ class World:
 
     @property
     def traffic(self) -> Traffic:
-        """Whoever writes or looks in this scenario. Raises Unknown when no step has begun any traffic."""
+        """The scenario's traffic. Raises Unknown when no step has started any."""
         if self._traffic is None:
             raise Unknown("no step has begun any traffic yet")
         return self._traffic
@@ -120,7 +119,7 @@ class World:
         return self._incident if isinstance(self._incident, kind) else None
 
     def find_traffic(self) -> Traffic | None:
-        """Whoever writes or looks in this scenario, None when nobody does."""
+        """The scenario's traffic, None when there is none."""
         return self._traffic
 
     def eventually(

@@ -1,4 +1,4 @@
-"""Tells a server that is down from one that runs and does not let the suite in: only the first breaks a promise."""
+"""Distinguishes a server that is down from one that denies holdfast access: only the first breaks a promise."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ class Access:
             return "closes the connection, as one that wants TLS does", f"{self.plain} {_MESH}".strip()
         if way == "dropped" and (everywhere or self._node_answers(pod.node)):
             return f"cannot be reached from the namespace {NAMESPACE}", self._policy_remedy(pod)
-        # Some network plug-ins reject what a policy forbids, which looks like a port without a listener.
+        # Some CNI plugins reject what a policy forbids, which looks like a port without a listener.
         if way == "refused" and everywhere and (running or self._policies(pod) or self._serves_elsewhere(pod)):
             listen = f"Name the port on which it listens at the pod's address (key `{self.key}`)."
             return "refuses connections in every pod", " ".join(
@@ -120,7 +120,7 @@ class Access:
         ]
 
     def _policy_remedy(self, pod: Pod) -> str:
-        """A new policy selects only pods that are isolated already: it would shut everybody else out of others."""
+        """The new policy selects only pods that are isolated already: on any other it would block all other ingress."""
         sender = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}}}
         rule = {"from": [sender], "ports": [{"port": port} for port in sorted({self.port, *self.ports})]}
         policies = self._policies(pod)

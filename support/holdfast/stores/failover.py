@@ -1,4 +1,4 @@
-"""One failover of any store: its state before, the fault, which member took over, and how long writes were away."""
+"""One failover of any store: its state before, the fault, which member took over, and the write downtime."""
 
 from __future__ import annotations
 
@@ -43,7 +43,6 @@ class Failover(Incident):
 
     @property
     def store(self) -> Store:
-        """What was hit."""
         return store_of(self.system, self.noun)
 
     @property
@@ -133,7 +132,7 @@ def begin(world: World, noun: str) -> Failover:
 
 
 def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
-    """Raises Broken unless another member leads `limit` seconds after the fault; without one, once writes go on."""
+    """Raises Broken unless another member is primary `limit` s after the fault; without a limit, once writes resume."""
     incident, reason = Failover.of(world), f"No other {MEMBERS[noun]} took over"
     if incident.noun != noun:
         raise Unknown(f"the fault has hit the {incident.noun}, not the {noun}")
@@ -149,7 +148,7 @@ def demand_writes_again(world: World, noun: str, limit: float) -> None:
 
 
 def demand_writes(incident: Incident, noun: str, limit: float, what: Callable[[], str] = str) -> None:
-    """Judges the downtime of the writers. `what` may tell, afterwards, more exactly what the store did not do."""
+    """Judges the writers' downtime. `what`, called afterwards, may say more exactly what the store failed to do."""
     judged = incident.judge(limit)
     reason = f"The {noun} {what() or 'did not accept new data'} again in time: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"writes confirmed within {limit:g} s"), reason)
@@ -178,7 +177,7 @@ def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Jud
 
 
 def judge_after_leader(incident: Incident, limit: float) -> Judged:
-    """Whether writes held again `limit` s after the first direct write that holds, so after the leader was back."""
+    """Whether writes held again `limit` s after the first direct write that holds, so after the primary was back."""
     incident.settle(limit)
     direct = incident.measure(DIRECT).bounds.worst
     if direct is None or not direct.recovered:
@@ -193,7 +192,7 @@ def _after_the_second(world: World, limit: float) -> Judged:
     return judge_second(Failover.of(world), world.things.get(SecondFailure), limit)
 
 
-# From when on the time counts in which customers are served again, in the words of the features.
+# The moment from which recovery time counts, by the features' wording.
 MOMENTS: Mapping[str, Callable[[World, float], Judged]] = {
     "after the second loss": _after_the_second,
     "after the database is back": lambda world, limit: judge_after_leader(world.incident, limit),

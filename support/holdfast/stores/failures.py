@@ -21,7 +21,7 @@ from holdfast.stores.leaders import demand_one_leader, refuse_loss
 from holdfast.stores.store import store_of
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_NODE_BACK_S = 300.0  # a machine gets its power back then at the latest, also when the suite has died
+_NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
 _TAKEOVER_S = 30.0  # until another member leads: what the general features promise for one failure
 _NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
 
@@ -107,7 +107,7 @@ def ask_for_handover(world: World, noun: str) -> Failover:
 
 
 def lose_successor(world: World, loss: str) -> SecondFailure:
-    """Waits until another member has confirmed, and strikes it down at once. Raises Broken when nobody takes over."""
+    """Kills the new primary as soon as it has confirmed a write. Raises Broken when no member takes over."""
     incident = Failover.of(world)
     name = await_successor(incident)
     pod = next((one for one in incident.store.pods() if one.name == name), None)
@@ -120,7 +120,7 @@ def lose_successor(world: World, loss: str) -> SecondFailure:
 
 
 def await_successor(incident: Failover) -> str:
-    """Waits until another member has confirmed a write; its name. Raises Broken with the cause when nobody does."""
+    """Waits for another member to confirm a write; returns its name. Raises Broken with the cause if none does."""
     former = incident.leader.name
 
     def look(_: Deadline) -> list[str]:

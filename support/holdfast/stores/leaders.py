@@ -1,4 +1,4 @@
-"""Who leads a store of several servers, whether the others copy it, and what would be lost with it."""
+"""Checks of a store's primary and replicas, and of what could be lost with the primary."""
 
 from __future__ import annotations
 
@@ -12,24 +12,24 @@ from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.world import World
 from holdfast.stores.store import Leadership, Store
 
-_LOOK_S = 10.0  # seconds for one look at all servers
+_LOOK_S = 10.0  # seconds to query all members
 _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
 
 
 @dataclass(frozen=True, slots=True)
 class Leader:
-    """The store whose leader was looked up: who has just changed is looked at again."""
+    """The store whose primary was looked up; it is queried again if the primary has just changed."""
 
     store: Store
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
-    """Matches when everybody names the same leader, and only that one takes itself for it."""
+    """Matches when all sources name the same primary, and only that member acts as one."""
     return without_complaints("one leader that everybody names", lambda seen: seen.disputes)
 
 
 def demand_one_leader(world: World, store: Store) -> None:
-    """Raises AssertionError unless everybody soon names the same leader, and goes on doing so where labels tell it."""
+    """Raises AssertionError unless all sources soon name one primary, and keep doing so where pod labels mark it."""
     limits = world.suite.limits
     lasting = limits.steady if store.labelled else 0.0
 
@@ -41,7 +41,7 @@ def demand_one_leader(world: World, store: Store) -> None:
 
 
 def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
-    """Matches when there are so many copies, each follows the leader, and none of them is behind."""
+    """Matches when there are `number` replicas, each follows the primary, and none lags."""
 
     def complaints(seen: Leadership) -> list[str]:
         return [*([] if seen.copies == number else [f"{seen.copies} copies instead of {number}"]), *seen.gaps]
@@ -50,7 +50,7 @@ def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
 
 
 def all_follow() -> ComplaintMatcher[Sequence[str]]:
-    """Matches when nothing keeps any other server from being a copy of the leader."""
+    """Matches when every other member is a healthy replica of the primary."""
     return without_complaints("every other server a copy of the leader", lambda unsettled: unsettled)
 
 
@@ -66,7 +66,7 @@ def nothing_stopped(world: World) -> str:
 
 
 def refuse_loss(world: World, store: Store, more: Callable[[], Sequence[str]] = tuple) -> None:
-    """Raises Refusal when confirmed data could go with the leader, or for `more` reasons, unless that is allowed."""
+    """Raises Refusal when confirmed data could go with the primary, or for `more` reasons, unless that is allowed."""
     if world.installation.profile.allow.data_loss:
         return
     if risks := [*more(), *store.risks(Deadline(_LOOK_S))]:

@@ -1,4 +1,4 @@
-"""The ledger read back: what customers were told against what every member of a store has stored."""
+"""Reads the ledger back: the confirmed writes against what every member of a store has stored."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores.store import Store, store_of
 
-_WHOLE_S = 120.0  # seconds in which a former leader is promised to be back
+_WHOLE_S = 120.0  # seconds in which a former primary is promised to be back
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ def read_at_leader(incident: Incident) -> ReadBack:
 
 
 def read_at(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
-    """What customers were told against what their system itself shows them at one place, as soon as it was enough."""
+    """The confirmed writes against what the system itself lists at one place, once enough were confirmed."""
     return _read(incident, [(place, rows)], (incident.traffic.leading, INSTANCES))
 
 
@@ -63,10 +63,10 @@ def _listed(traffic: Traffic) -> Iterable[StoredRow] | None:
 
 
 def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
-    """The ledger on the leader, and on every follower as soon as it has replayed what the leader had.
+    """The ledger on the primary, and on every replica once it has replayed the primary's writes.
 
-    A machine that was away may find its instances taken from it just when they are back: a member that leaves is waited
-    for once more, as long as full redundancy is promised to take. Raises Broken when it stays away.
+    Pods of a lost node may be evicted just when it is back: a terminating member is waited for once more, as long as
+    full redundancy is promised to take. Raises Broken when it stays away.
     """
     incident.stop_all()
     for probe in incident.traffic.must_write:
@@ -120,9 +120,9 @@ def keeps_every_confirmed_write(
 
 
 def keeps_what_was_confirmed(incident: Incident, noun: str = DATABASE) -> ComplaintMatcher[ReadBack]:
-    """The same on every member, told as this incident tells of what is missing.
+    """The same on every member, with this incident's wording and causes for missing writes.
 
-    An observer that was lost with its machine has confirmed nothing after the fault, and need not have.
+    An observer that was lost with its node has confirmed nothing after the fault, and need not have.
     """
     members, needed_after = store_of(incident.system, noun).entry.least, 0 if incident.traffic.abandoned else NEEDED
     told = (incident.missing, incident.why_missing(), needed_after, incident.traffic.written)

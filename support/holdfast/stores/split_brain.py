@@ -17,7 +17,7 @@ from holdfast.stores.failover import Failover, term_of
 from holdfast.stores.store import store_of
 from holdfast.stores.words import ROLES
 
-_WATCHED_S = 20.0  # seconds in which no second leader may appear once all is calm: a lease, the longest way to lead
+_WATCHED_S = 20.0  # seconds without a second primary once the store has settled: the length of a lease
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
 
 
 def signs(world: World) -> list[str]:
-    """Every sign of a second leader since the fault: by confirmations, by timelines, and by a look of some seconds."""
+    """Every sign of a second primary since the fault: by confirmations, by timelines, and by polling for a while."""
     incident = Failover.of(world)
     judged = judge_one_at_a_time(incident)
     found = list(keeps_the_promise("one member at a time").complaints(judged))
@@ -71,7 +71,7 @@ def _seen_by(run: ProbeRun, traffic: Traffic) -> Seen:
 
 
 def turns(incident: Failover) -> list[str]:
-    """A leader that was lost once is followed once: it restarts in its place, or another member is promoted.
+    """A primary that was lost once is followed once: it restarts in its place, or another member is promoted.
 
     Some managers promote it anew after a restart, others keep its timeline. Raises Unknown when nothing
     was confirmed after the loss.

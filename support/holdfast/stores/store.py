@@ -28,8 +28,8 @@ from holdfast.scenario.world import World
 if TYPE_CHECKING:
     from holdfast.stores.failover import Failover
 
-LOOK_S = 10.0  # seconds for one look at all members
-_EVERY_S = 1.0  # seconds between two looks for a second primary
+LOOK_S = 10.0  # seconds to query all members
+_EVERY_S = 1.0  # seconds between two polls for a second primary
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +51,7 @@ class Store(Workload, ABC):
     """One database or cache with a primary and replicas. Four methods are required; the others have defaults."""
 
     entry: StoreSection
-    # Whether pod labels tell the primary: where two programs set them in turn, one look is not enough.
+    # Whether pod labels mark the primary: where two programs set them in turn, one poll is not enough.
     labelled: ClassVar[bool] = False
 
     @abstractmethod
@@ -130,7 +130,7 @@ class Store(Workload, ABC):
         self.await_rejoin(world, within)
 
     def demand_no_second_leader(self, seconds: float) -> None:
-        """Raises Broken when the primary is disputed at any look during this time."""
+        """Raises Broken when the primary is disputed at any poll during this time."""
         alone: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda seen: seen.disputes)
         throughout(self.leadership, alone, seconds, "A second leader has appeared", every=_EVERY_S)
 

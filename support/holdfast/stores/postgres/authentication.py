@@ -1,4 +1,4 @@
-"""Why a PostgreSQL that runs turns the suite's account away, and what mends that."""
+"""Maps PostgreSQL's authentication and authorization errors to remedies."""
 
 from __future__ import annotations
 

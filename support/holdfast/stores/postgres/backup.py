@@ -1,4 +1,4 @@
-"""The backups of a database as the cluster tells of them, beside what was agreed."""
+"""The age of a database's latest backup, from its CronJob's status, against the profile."""
 
 from __future__ import annotations
 
@@ -25,7 +25,6 @@ class LatestBackup(Agreement):
     missing: bool = False
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
         if self.missing:
             return [f"the CronJob {self.cronjob} is missing"]
         if self.age is None:
@@ -38,7 +37,7 @@ class LatestBackup(Agreement):
 
 
 def read_latest(system: Installation) -> LatestBackup:
-    """Raises Unknown when the profile does not say who makes backups."""
+    """Raises Unknown when the profile names no backup CronJob."""
     backup = postgres_of(system).entry.backup
     if backup is None:
         raise Unknown(f"the profile does not say who makes backups of the {postgres_of(system).name} (key `backup`)")

@@ -5,21 +5,21 @@ from __future__ import annotations
 from holdfast.observer.recovery_budget import RecoveryBudget, budget
 
 # Allowances in seconds that are no settings: measured, or fixed in the programs.
-_PROMOTION = 3.0  # of which 2 are spent waiting for the silent leader's answer
+_PROMOTION = 3.0  # of which 2 are spent waiting for the silent primary's answer
 _RECONNECT = 2.0  # pause of the application's pool between two attempts
 _READINESS = 2.0  # one period of the application's readiness probe
 _SUPERVISOR_START = 3.0
 _POD_BACK = 5.0
 _CRASH_RECOVERY = 5.0
-_SILENT_ANSWERS = 4.0  # members that are gone with their machine and do not refuse
-_LEADER_ADDRESS = 2.0  # until every machine forwards to the new leader
+_SILENT_ANSWERS = 4.0  # timeouts on members of the lost node, which do not refuse connections
+_LEADER_ADDRESS = 2.0  # until every node routes the Service to the new primary
 
 LOST_REPLICA = "lost replica"
 BY_LEASE = ("takeover", "restart in place", "frozen supervisor", "machine of the leader lost")  # titles
 
 
 def takeover(ttl: float, loop_wait: float) -> RecoveryBudget:
-    """Another member leads after the leader has fallen silent."""
+    """Another member is promoted after the primary has stopped answering."""
     return budget(
         "takeover",
         ("ttl", ttl),
@@ -31,7 +31,7 @@ def takeover(ttl: float, loop_wait: float) -> RecoveryBudget:
 
 
 def restart_in_place(loop_wait: float) -> RecoveryBudget:
-    """The killed leader comes back before its lease has run out."""
+    """The killed primary comes back before its lease has run out."""
     return budget(
         "restart in place",
         ("pod back", _POD_BACK),
@@ -44,13 +44,13 @@ def restart_in_place(loop_wait: float) -> RecoveryBudget:
 
 
 def planned_handover(retry: float = 0.0) -> RecoveryBudget:
-    """The leader role is handed over on request. `retry`: seconds until a copy that writes wait for asks again."""
+    """A switchover. `retry`: seconds until a synchronous replica reconnects."""
     back = ("wal_retrieve_retry_interval", retry) if retry > _RECONNECT else ("reconnect", _RECONNECT)
     return budget("planned handover", ("stop", 1), ("promotion", 1), ("loop", 1), back)
 
 
 def frozen_supervisor(db_deadline: float, pool_wait: float) -> RecoveryBudget:
-    """The leader's supervisor stands still while its server runs on."""
+    """The primary's supervisor stands still while its server runs on."""
     return budget(
         "frozen supervisor",
         ("promotion", _PROMOTION),
@@ -61,12 +61,12 @@ def frozen_supervisor(db_deadline: float, pool_wait: float) -> RecoveryBudget:
 
 
 def lost_follower(wal_sender_timeout: float, loop_wait: float) -> RecoveryBudget:
-    """Commits wait for a synchronous follower that is gone until another one is named."""
+    """Commits wait for a lost synchronous replica until another one is named."""
     return budget(LOST_REPLICA, ("wal_sender_timeout", wal_sender_timeout), ("loop_wait", loop_wait), ("decision", 1))
 
 
 def node_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
-    """The leader's machine loses its power or is cut off."""
+    """The primary's node is powered off or partitioned."""
     return budget(
         "machine of the leader lost",
         ("ttl", ttl),
@@ -79,7 +79,7 @@ def node_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
 
 
 def operated_takeover(lease: float, retry: float, *waits: tuple[str, float]) -> RecoveryBudget:
-    """An operator makes another member the leader; `waits`: for what it waits before, and for how long."""
+    """An operator makes another member the primary; `waits`: for what it waits before, and for how long."""
     return budget(
         "takeover by an operator",
         *(one for one in waits if one[1]),

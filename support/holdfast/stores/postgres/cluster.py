@@ -1,4 +1,4 @@
-"""A PostgreSQL cluster seen from every side at once: who leads, according to whom."""
+"""Queries a PostgreSQL cluster's members, manager and Services for its primary and replicas."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _REPLICATION = """
 SELECT application_name AS name, state, sync_state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)::bigint AS lag
 FROM pg_stat_replication
 """
-# A copy that does not stream tells the timeline of its last checkpoint.
+# A replica that does not stream reports the timeline of its last checkpoint.
 _OWN_VIEW = """
 SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver,
   CASE WHEN pg_is_in_recovery()
@@ -50,7 +50,7 @@ SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver)
 
 
 class Postgres(Store):
-    """One PostgreSQL of the profile, as its members, its supervisor's records and its Services tell of it."""
+    """One PostgreSQL of the profile."""
 
     entry: PostgresSection
     labelled = True
@@ -82,12 +82,11 @@ class Postgres(Store):
 
     @property
     def own_table(self) -> OwnTable:
-        """The suite's own table, at the leader."""
+        """The suite's own table, at the primary."""
         return OwnTable(self.own_sql, self.leader_address, self.entry.account.table_schema)
 
     @property
     def table(self) -> str:
-        """Its name, as statements have it."""
         return table_in(self.entry.account.table_schema)
 
     @cached_property
@@ -99,20 +98,19 @@ class Postgres(Store):
 
     @property
     def roles(self) -> tuple[str, str, str]:
-        """The role label, and its values on the primary and on a replica. Raises Unknown when nobody fails it over."""
+        """The role label, and its values on the primary and on a replica. Raises Unknown without a failover manager."""
         if self.entry.failover is None:
             raise Unknown(f"nobody fails {self.name} over, so its members have no roles")
         return self.entry.failover.roles
 
     @property
     def leader_address(self) -> str:
-        """The name under which clients reach the leader, with its port where that is another one than the members'."""
+        """The name under which clients reach the primary, with its port where that is another one than the members'."""
         service, ports = next(iter(self.entry.services.items()))
         port = "" if self.entry.port in ports else f":{min(ports)}"
         return f"{service}.{self.system.namespace}{port}"
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
-        """See Workload."""
         sql = self._sql_as(self._reader, port)
         try:
             one = sql.value(ip, "SELECT 1 AS one", within=within)
@@ -123,7 +121,7 @@ class Postgres(Store):
         return "" if one == 1 else "answers nonsense"
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """See Component: one leader that everybody agrees on, and all others follow it, as they are set to."""
+        """Also requires one undisputed primary whose replicas follow it as configured."""
         found = Workload.problems(self, deadline)
         if self.entry.failover is None:
             return found
@@ -132,19 +130,19 @@ class Postgres(Store):
         return [*found, *disputes_in(view), *gaps_in(view, self.entry.least - 1), *copied]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """See Component: who leads is not agreed, or a member does not follow. How it copies is a setting."""
+        """The primary is disputed, or a replica does not stream. Asynchronous replication is only a setting."""
         settled = follow_one_leader(self.entry.least - 1)
         return list(settled.complaints(self.view(deadline))) if self.entry.failover else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """See Led. A copy is synchronous, and no write is confirmed before that one has it."""
+        """It is also a gap when no replica is synchronous, or a commit does not wait for it."""
         view = self.view(deadline)
         gaps = [*gaps_in(view, self.entry.least - 1), *asynchrony_in(view), *view.unsafe_durability]
         leader = view.leader.pod if view.leader else None
         return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline)
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """See Led. Every member's settings count, since each may lead next. Raises Unknown when they cannot be read."""
+        """Every member's settings count, since each may be promoted. Raises Unknown when they cannot be read."""
         if self.entry.failover is None or self.entry.least == 1:
             self.demand_access()
             if not (pods := self.ready_pods()):
@@ -162,9 +160,9 @@ class Postgres(Store):
         self._access.judge(pods, {pod.name: told for pod in pods if (told := self.silence(pod.ip, _ASK_S))})
 
     def leader_record(self) -> tuple[str, str]:
-        """Who the leader record names, and the one address behind the leader Service; empty when there is none.
+        """The member in the leader record, and the only address behind the write Service; empty when there is none.
 
-        Where nothing fails it over, the only member leads.
+        Without a failover manager, the only member is the primary.
         """
         if self.entry.failover is None:
             pods = self.ready_pods()
@@ -173,7 +171,7 @@ class Postgres(Store):
         return named, behind[0] if len(behind) == 1 else ""
 
     def leading_pod(self) -> Pod:
-        """The instance behind the leader address. Raises Unknown when there is none."""
+        """The pod behind the write Service. Raises Unknown when there is none."""
         address = self.leader_record()[1]
         for pod in self.pods():
             if pod.ip == address and not pod.leaving:
@@ -181,12 +179,12 @@ class Postgres(Store):
         raise Unknown(f"no database member has the leader's address {address or '(none)'}")
 
     def followers(self) -> list[Pod]:
-        """The ready members that do not have the leader's address."""
+        """The ready members that do not have the primary's address."""
         address = self.leader_record()[1]
         return [pod for pod in self.ready_pods() if pod.ip != address]
 
     def sync_follower(self) -> str:
-        """Who has each write before it is confirmed, several with commas; empty when nobody."""
+        """The synchronous replicas, comma-separated."""
         return self._synchronous(lambda: self._replication(self.leader_record()[1]))
 
     def view(self, deadline: Deadline) -> ClusterView:
@@ -211,7 +209,7 @@ class Postgres(Store):
         return self.manager.settings()
 
     def history(self) -> list[list[Any]]:
-        """The recorded changes of leadership: timeline, position, reason, time, new leader."""
+        """The recorded changes of leadership: timeline, position, reason, time, new primary."""
         return self.manager.history()
 
     def synchronous(self) -> list[str]:
@@ -224,7 +222,6 @@ class Postgres(Store):
         return sorted(self.followers(), key=lambda pod: pod.name in waited_for)
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """As its manager does it."""
         return self.manager.handover(leader, candidate, awaited=awaited)
 
     def data_folders(self, pod: Pod) -> list[str]:
@@ -254,7 +251,7 @@ class Postgres(Store):
         return SqlClient(self.system.observer, account, port or self.entry.port)
 
     def _leading(self) -> tuple[str, list[str]]:
-        """Who the leader record names, and every address behind the Service for writes."""
+        """The member in the leader record, and every address behind the write Service."""
         service = next(iter(self.entry.services))
         body = self.system.cluster.get("endpoints", service, self.system.namespace)
         behind = [entry["ip"] for subset in body.get("subsets") or [] for entry in subset.get("addresses") or []]
@@ -272,7 +269,7 @@ class Postgres(Store):
     def _members(self, deadline: Deadline) -> list[Member]:
         members = [self._member(pod, deadline) for pod in self.pods() if not pod.leaving]
         if sum(member.follows is False for member in members) > 1:
-            return members  # two primaries are a broken promise, whoever else keeps the suite out
+            return members  # two primaries break the promise, even if another member denies access
         silent = {member.name: member.error for member in members if member.follows is None}
         doubt = silent and not self._access.proven
         self._access.judge([one.pod for one in members], silent, down=self.manager.stopped() if doubt else ())
@@ -297,7 +294,7 @@ class Postgres(Store):
         try:
             rows = self.sql.ask(address, _REPLICATION, within=_ASK_S) if address else []
         except QuestionFailed:
-            return []  # the view then shows a leader without followers
+            return []  # the view then shows a primary without replicas
         if any(row["state"] is None for row in rows):
             seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
             raise access_denied(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))

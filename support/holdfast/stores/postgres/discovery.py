@@ -33,7 +33,6 @@ def server_of(one: Workload) -> Json | None:
 
 
 def resources() -> Mapping[str, str]:
-    """The custom resources of all managers."""
     return {kind: label for manager in MANAGERS.values() for kind, label in manager.resources.items()}
 
 
@@ -85,13 +84,13 @@ def described(
 
 
 def read_service(one: Workload, label: str) -> dict[str, str]:
-    """The Service that leads to the copies, if there is one."""
+    """The Service that selects the replicas, if there is one."""
     copying = [service for service in one.services if service["spec"]["selector"].get(label) in COPYING]
     return {"followers": copying[0]["metadata"]["name"]} if copying else {}
 
 
 def confirms_early(server: Mapping[str, Any]) -> bool:
-    """Whether a write is confirmed before another member has it on disk, although one copies at once."""
+    """Whether a commit returns before a second member has it on disk, despite synchronous replication."""
     said = {name: str(value).lower() for name, value in (server.get("parameters") or {}).items()}
     return said.get("synchronous_commit") in (*_OFF, "local", "remote_write") or said.get("fsync") in _OFF
 

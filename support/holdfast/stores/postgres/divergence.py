@@ -1,4 +1,4 @@
-"""A former leader is written to while another member leads: it goes a way of its own."""
+"""A fault: writes to a former primary after the failover, so that its timeline diverges."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from holdfast.kube.client import Cluster
 
 _COMMAND_S = 10.0  # seconds; the server answers over its own socket in milliseconds
 _CLIENT = "rows-of-its-own"
-# Confirmed without any copy: the only follower that it would have to wait for follows somebody else now.
+# Commits locally: the replica that it would wait for follows the new primary now.
 _LOCAL = "PGOPTIONS=-c synchronous_commit=local"
 _INSERT = f"""
 INSERT INTO :table (ledger_id, client, seq, payload, checksum)
@@ -26,7 +26,7 @@ _FOLLOWS = "SELECT pg_is_in_recovery();\n"
 
 @dataclass(slots=True)
 class DatabaseDiverged(ExecFault, NothingToRevert):
-    """Rows written to a member over its own socket, by nobody else's leave; rewinding that member removes them."""
+    """Rows committed locally on a member over its Unix socket; rewinding that member removes them."""
 
     place: Place
     database: str
@@ -39,21 +39,18 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
 
     @property
     def target(self) -> str:
-        """Which member."""
         return f"{self.rows} rows in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The member still takes itself for the leader."""
+        """The member still takes itself for the primary."""
         if self._ask(cluster, _FOLLOWS) != "f":
             raise FaultFailed(f"{self.place} follows already: it cannot go a way of its own")
         return "takes itself for the leader"
 
     def inject(self, cluster: Cluster) -> None:
-        """Writes."""
         self._ask(cluster, _INSERT)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The rows are stored there."""
 
         def look(_: Deadline) -> str:
             return self._ask(cluster, _COUNT)

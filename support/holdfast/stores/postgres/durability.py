@@ -83,7 +83,7 @@ def databases_of(sql: SqlClient, host: str) -> list[str]:
 
 
 def revealed(hidden: Setting, sql: SqlClient, host: str, elsewhere: Iterable[SqlClient]) -> Setting:
-    """The server's own value: as a session in another database has it, or from its configuration, if either tells."""
+    """The server's own value, from a session in another database or from its configuration, if either shows it."""
     for other in elsewhere:
         with contextlib.suppress(QuestionFailed):
             found = [one for one in read_settings(other, host, hidden.scope) if one.name == _COMMIT]

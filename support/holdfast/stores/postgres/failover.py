@@ -1,4 +1,4 @@
-"""The failover of a PostgreSQL: its settings, who took over, and how long writes were away."""
+"""The failover of a PostgreSQL: its settings, the promoted member, and the write downtime."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from holdfast.stores.postgres.settings import FailoverSettings
 from holdfast.stores.postgres.view import ClusterView
 
 _DIRECT_NEEDED = 80  # confirmed direct writes: at five per second as long as 200 requests at ten take, less a fifth
-_LOOK_S = 10.0  # seconds for one look at the whole cluster
+_LOOK_S = 10.0  # seconds to query the whole cluster
 
 
 @dataclass(slots=True)
@@ -65,20 +65,20 @@ class PostgresFailover(Failover):
         return [*self.causes, *self.settings.blame(limit)] if leased else Failover.blame(self, limit)
 
     def synchrony(self) -> list[str]:
-        """The missing synchronous follower, when it is missing."""
+        """Names asynchronous replication as a cause, if it is one."""
         return [] if self.settings.synchronous_mode else ["no synchronous follower"]
 
     def why_missing(self) -> Sequence[str]:
-        """See Incident: what was wrong before, or no member had to have a copy."""
+        """What was wrong before the fault, and asynchronous replication."""
         return [*self.causes, *self.synchrony()]
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """New connections to the leader must be served in time, too: an application may hide that they are not."""
+        """New connections to the primary must be served in time, too: an application may hide that they are not."""
         verdict, direct = seen.judge(limit), self.measure(DIRECT)
         return direct.judge(limit, _DIRECT_NEEDED) if verdict.kept and direct.bounds.lower > limit else verdict
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """The settings, an application that clings to its former leader, or a database that did not come back."""
+        """The settings, an application that clings to its former primary, or a database that did not come back."""
         found, served, direct = self.blame(limit), seen.bounds, self.measure(DIRECT).bounds
         if self.bar.title == budgets.LOST_REPLICA:
             found.append("writes wait for a copy that is gone")
@@ -95,7 +95,7 @@ class PostgresFailover(Failover):
         return found
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """Who led before and after, and the settings."""
+        """The primary before and after, and the settings."""
         del limit
         direct, (leader, timeline) = self.measure(DIRECT).bounds, self.led_after()
         return [
@@ -112,7 +112,7 @@ def late_although_writable(served: Downtime, direct: Downtime, limit: float) -> 
 
 
 def why_late(served: Sequence[Attempt], *, in_place: bool) -> str:
-    """Why customers still failed while the database took writes: an instance that confirmed one in between is connected."""
+    """Why requests failed while the database took writes. A pod that confirmed one in between is connected."""
     connected = {one.instance for one in served if one.ok}
     clinging = {one.instance for one in served if not one.ok and one.instance} - connected
     if connected and not clinging:

@@ -20,11 +20,11 @@ from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
 
-_OWN_ROWS = 10  # that only a former leader has: more than one, so that none can be taken for a chance
+_OWN_ROWS = 10  # that only a former primary has: more than one, so that none can be taken for a chance
 
 
 def freeze_supervisor(world: World, seconds: float) -> Failover:
-    """Only the supervisor of the leading member stops: customers notice it when its lease has run out, or later."""
+    """Freezes only the primary's manager: clients notice when its lease has expired, or later."""
     if not world.installation.database.entry.manager_port:
         raise Unknown("no failover manager runs in the pods of the database")
     incident = cast(PostgresFailover, begin(world, DATABASE))
@@ -35,7 +35,7 @@ def freeze_supervisor(world: World, seconds: float) -> Failover:
 
 
 def cut_application_off(world: World, seconds: float) -> Failover:
-    """No instance of the application reaches any database member; the members go on among themselves."""
+    """Partitions every application pod from every database member; the members still reach each other."""
     incident, system = begin(world, DATABASE), world.installation
     application, database = system.the(Workload, system.application), system.database
     pods, members = application.ready_pods(), database.ready_pods()
@@ -54,7 +54,7 @@ def cut_application_off(world: World, seconds: float) -> Failover:
 
 
 def _labels(workload: Workload) -> dict[str, str]:
-    """By which labels a workload knows its instances; a policy can cut off who has them all."""
+    """The workload's selector as plain labels, for a NetworkPolicy."""
     system, entry = workload.system, workload.entry
     selector = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)["spec"]["selector"]
     if selector.get("matchExpressions"):
@@ -63,7 +63,7 @@ def _labels(workload: Workload) -> dict[str, str]:
 
 
 def diverge(world: World) -> Divergence:
-    """When another member leads, the former leader gets rows of its own. Raises Broken when nobody takes over."""
+    """Once another member is primary, writes rows to the former one. Raises Broken when no member takes over."""
     incident, database = Failover.of(world), postgres_of(world.installation)
     await_successor(incident)
     ledger = f"hf:{world.installation.run}:own-way-{secrets.token_hex(3)}"  # six digits: no two scenarios meet

@@ -26,7 +26,7 @@ class PostgresStore(Postgres):
         return writer.write(self.system)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        """The rows of the customers and of the suite's own writers. Raises QuestionFailed."""
+        """The rows of the system's clients and of holdfast's writers. Raises QuestionFailed."""
         return ledger.rows_at(self, pod.ip, traffic)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:

@@ -27,7 +27,6 @@ class HistoryEntry:
         return f"{self.time}: {self.reason}, then {self.leader}" if self.found else "no entry"
 
     def lacks(self) -> list[str]:
-        """What it does not tell."""
         if not self.found:
             return ["the history of the database has no entry for the change"]
         missing = [name for name in ("reason", "time", "leader") if not getattr(self, name)]
@@ -36,13 +35,13 @@ class HistoryEntry:
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """Who led before an incident, and who after it."""
+    """The primary before and after an incident."""
 
     before: str
     others: Sequence[str]  # that have confirmed on a later timeline
     history: HistoryEntry
     causes: Sequence[str] = ()  # settings that keep others from taking over
-    leads: str = ""  # who leads now, of a planned change: a name, or "nobody"
+    leads: str = ""  # after a switchover, the present primary: a name, or "nobody"
     steps: int = 1  # timelines between both, of a planned change: it must happen once
     proof: str = ""  # what the supervisor said when it was asked
 
@@ -51,13 +50,13 @@ class Change:
 
 
 def changes(incident: PostgresFailover) -> Callable[[Deadline], Change]:
-    """Looks at the change of the primary, as soon as writes are confirmed for good after the fault."""
+    """A reader of the change of primary, once writes are confirmed steadily after the fault."""
     incident.promotion_time(None)
     return lambda deadline: read_change(incident, deadline)
 
 
 def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
-    """What confirmations, the members themselves, and the history tell."""
+    """From the confirmed writes, the members and the manager's history."""
     before, others = incident.leader.name, {one.answered_by for one in incident.taken_over()}
     causes = incident.settings.blame(incident.settings.takeover().seconds - 1)
     seen = Change(before, sorted(others - {before}), history_entry(incident), causes)
@@ -70,7 +69,7 @@ def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
 
 
 def is_led_by_another() -> ComplaintMatcher[Change]:
-    """Matches when another member took over, a planned change happened once, and the history tells when and why."""
+    """Matches when another member took over, a switchover happened once, and the history records when and why."""
 
     def complaints(seen: Change) -> list[str]:
         if seen.leads == "nobody":

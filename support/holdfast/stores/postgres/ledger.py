@@ -13,12 +13,12 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 
-_READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy machine
-_CATCH_UP_S = 30.0  # seconds until a follower has replayed what the leader had written when it was asked
+_READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy node
+_CATCH_UP_S = 30.0  # seconds until a replica has replayed what the primary had written when it was asked
 _DIRECT = "SELECT client, seq, payload, checksum FROM {table} WHERE ledger_id = %s"
 WRITTEN = "SELECT pg_current_wal_lsn()::text AS position"
 _REPLAYED = "SELECT pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= %s::pg_lsn AS caught_up"
-# Every index of the schema public, with its tables: damage shows here before a customer finds it.
+# amcheck of every B-tree index in the schema public, against its table
 _SOUND = """
 SELECT count(bt_index_check(i.indexrelid, true)) AS checked FROM pg_index i
 JOIN pg_class c ON c.oid = i.indexrelid JOIN pg_am a ON a.oid = c.relam JOIN pg_class t ON t.oid = i.indrelid
@@ -32,7 +32,7 @@ WHERE n.nspname = 'public' AND c.relkind = 'r'
 
 
 def soundness(system: Installation) -> Sequence[str]:
-    """What is wrong with indexes and tables on the leader; empty when they are sound."""
+    """What is wrong with indexes and tables on the primary; empty when they are sound."""
     leader, found = postgres_of(system).leader_address, []
     try:
         if int(system.sql.value(leader, _SOUND, within=_READ_S)) == 0:
@@ -46,7 +46,7 @@ def soundness(system: Installation) -> Sequence[str]:
 
 
 def rows_at(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:
-    """What customers and the suite's own writers have confirmed, as one member has it. Raises QuestionFailed."""
+    """The rows of the system's clients and of holdfast's writers on one member. Raises QuestionFailed."""
     question = _DIRECT.format(table=database.table)
     direct = database.sql.ask(host, question, [traffic.ledger], within=_READ_S) if traffic.writes_directly else []
     return [*traffic.stored(host), *(_direct(traffic.ledger, row) for row in direct)]

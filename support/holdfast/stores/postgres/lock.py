@@ -32,19 +32,18 @@ class LockHeld:
     locking: str  # in PL/pgSQL, such as LOCK TABLE orders
     seconds: float
     kind: str = field(default="lock-held", init=False)
-    _mark: str = field(default_factory=lambda: f"holdfast-{secrets.token_hex(6)}", init=False)  # tells it from others
+    _mark: str = field(
+        default_factory=lambda: f"holdfast-{secrets.token_hex(6)}", init=False
+    )  # identifies the statement
 
     def rights(self) -> Sequence[Permission]:
-        """None beyond those of every run: the database itself is told."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """The account is let in."""
         del cluster
         return f"{self._holders()} locks of the suite"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The database keeps the time itself."""
         return [ByItself(f"the lock ends after {self.seconds:g} s")]
 
     def inject(self, cluster: Cluster) -> None:
@@ -64,7 +63,6 @@ class LockHeld:
         self.sql.ask(self.host, f"SELECT pg_cancel_backend(pid) {_HOLDERS}", [self._mark])
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """It sleeps no more."""
         del cluster
         seen(lambda _: self._holders(), equal_to(0), within, f"{self.target} must be free again")
         return f"{self.target} is free again"

@@ -23,16 +23,16 @@ if TYPE_CHECKING:
 class Manager(Protocol):
     """Each answer is asked anew."""
 
-    repoints_replicas: bool  # whether it tells replicas of a new primary; else they find it by reconnecting
+    repoints_replicas: bool  # whether it points replicas at a new primary; else they find it by reconnecting
 
     def leader(self, address: Json) -> str:
-        """Whom its record names, empty when nobody. `address`: the Endpoints of the Service for writes, just read."""
+        """The member in its leader record, or empty. `address`: the Endpoints of the write Service, just read."""
 
     def synchronous(self) -> str | None:
-        """Whom its record names as the copies that have each write, with commas; None: it keeps no such record."""
+        """The synchronous replicas in its record, comma-separated; None: it keeps no such record."""
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
-        """Whom a member takes for the leader, and why it does not say; None: members are not told who leads."""
+        """The primaries that a member reports, and its error if any; None: members do not know the primary by name."""
 
     def stopped(self) -> Collection[str]:
         """The members whose PostgreSQL it knows not to be running."""
@@ -47,10 +47,10 @@ class Manager(Protocol):
         """What these settings allow."""
 
     def history(self) -> list[list[Any]]:
-        """The recorded changes of leadership: timeline that ended, position, reason, time, new leader."""
+        """The recorded changes of leadership: timeline that ended, position, reason, time, new primary."""
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """A planned change of the leader, to `candidate` or to whom it chooses; `awaited`: it must come about."""
+        """A switchover to `candidate`, or to a member of its choice; `awaited`: the fault fails unless it happens."""
 
 
 @dataclass(frozen=True, slots=True)

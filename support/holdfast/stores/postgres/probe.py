@@ -13,7 +13,7 @@ from holdfast.observer.agent.result import Result
 from holdfast.observer.agent.sql import Account, Connection, Late
 
 _NOT_SENT = "the connection is busy with the attempt before: nothing sent"
-# The table itself says who stores a row and on which timeline: each kind of database knows its members otherwise.
+# Column defaults record the member and the timeline, since each manager names members differently.
 _INSERT = """
 INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES (%s, %s, %s, %s, %s)
 RETURNING member, timeline"""

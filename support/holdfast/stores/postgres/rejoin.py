@@ -1,4 +1,4 @@
-"""Members that were away: who follows whom again, who is synchronous meanwhile, and what a former leader has kept."""
+"""Checks of members that were away: rejoining, the synchronous replica meanwhile, and a diverged former primary."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
-_LOOK_S = 10.0  # seconds for one look at the whole cluster
-_EVERY_S = 1.0  # seconds between two looks for a second leader
+_LOOK_S = 10.0  # seconds to query the whole cluster
+_EVERY_S = 1.0  # seconds between two polls for a second primary
 
 
 @dataclass(frozen=True, slots=True)
 class Synchrony:
-    """Who is synchronous while a follower is away, according to the record and to the leader itself."""
+    """The synchronous replica while another is frozen, according to the manager's record and to the primary."""
 
     left: str
     record: str
@@ -33,7 +33,7 @@ class Synchrony:
 
 
 def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
-    """Read while the follower stands still. Raises Unknown when no follower was lost."""
+    """Read while the replica is frozen. Raises Unknown when no replica was lost."""
     if incident.remaining is None:
         raise Unknown("no follower was lost")
     view = postgres_of(incident.system).view(deadline)
@@ -44,7 +44,7 @@ def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
 
 
 def is_taken_over() -> ComplaintMatcher[Synchrony]:
-    """Matches when the follower that is left is the synchronous one. Raises Unknown when the lost one may be back."""
+    """Matches when the replica that is left is the synchronous one. Raises Unknown when the lost one may be back."""
 
     def complaints(seen: Synchrony) -> list[str]:
         if not seen.frozen:
@@ -58,7 +58,7 @@ def is_taken_over() -> ComplaintMatcher[Synchrony]:
 
 @dataclass(frozen=True, slots=True)
 class Divergence:
-    """Rows that only the former leader has."""
+    """Rows that only the former primary has."""
 
     former: str
     ledger: str
@@ -67,7 +67,7 @@ class Divergence:
 
 @dataclass(frozen=True, slots=True)
 class RejoinState:
-    """All members at one moment, and where rows of the former leader's own are found."""
+    """All members at one moment, and where rows of the former primary's own are found."""
 
     view: ClusterView
     former: str
@@ -76,7 +76,6 @@ class RejoinState:
 
     @property
     def member(self) -> Member | None:
-        """The former leader."""
         return next((one for one in self.view.members if one.name == self.former), None)
 
     def __str__(self) -> str:
@@ -85,7 +84,6 @@ class RejoinState:
 
 
 def look(world: World, deadline: Deadline) -> RejoinState:
-    """Everything anew."""
     divergence, system = world.things.get(Divergence), world.installation
     view = postgres_of(system).view(deadline)
     count, rows = _COUNT.format(table=postgres_of(system).table), dict[str, int | None]()
@@ -98,7 +96,7 @@ def look(world: World, deadline: Deadline) -> RejoinState:
 
 
 def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
-    """Matches when the former leader follows like the others, one of them synchronously, and its own rows are gone."""
+    """Matches when the former primary follows like the others, one of them synchronously, and its own rows are gone."""
     whole = agrees_on_one_leader(followers)
 
     def complaints(seen: RejoinState) -> list[str]:
@@ -118,7 +116,7 @@ def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
 
 
 def _divergence(seen: RejoinState, member: Member) -> list[str]:
-    """The cause, when the former leader is up and cannot stream because its history is another one."""
+    """The cause, when the former primary is up and cannot stream because its history is another one."""
     if member is seen.view.leader or not seen.rows.get(member.name) or member.receiver == "streaming":
         return []
     where = f"{member.name} on {member.timeline or 'an unknown one'}, the leader on {seen.view.timeline}"
@@ -126,7 +124,7 @@ def _divergence(seen: RejoinState, member: Member) -> list[str]:
 
 
 def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
-    """Matches when no member has what only the former leader had stored. Raises Unknown when one did not answer."""
+    """Matches when no member has what only the former primary had stored. Raises Unknown when one did not answer."""
 
     def complaints(seen: RejoinState) -> list[str]:
         silent = [name for name, count in seen.rows.items() if count is None]
@@ -139,7 +137,7 @@ def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
 
 
 def demand_return(world: World, within: float) -> None:
-    """Raises Broken unless the former leader follows in time after the end of the fault, without its own rows."""
+    """Raises Broken unless the former primary follows in time after the end of the fault, without its own rows."""
     world.incident.await_end()
     matcher = follows_again(world.installation.database.entry.least - 1)
     reason = "The former leader has not come back as a follower"
@@ -147,7 +145,7 @@ def demand_return(world: World, within: float) -> None:
 
 
 def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
-    """Matches a view in which this member and nobody else leads. Raises Unknown when a member did not say."""
+    """Matches a view in which this member is the only primary. Raises Unknown when a member did not answer."""
 
     def complaints(view: ClusterView) -> list[str]:
         silent = [member.name for member in view.members if member.follows is None]
@@ -169,7 +167,7 @@ def _besides(name: str, names: Sequence[str], what: str) -> list[str]:
 
 
 def demand_no_second_leader(database: Postgres, seconds: float) -> None:
-    """Raises Broken when for a moment another member than the present leader leads, too."""
+    """Raises Broken when a second member acts as primary at any poll."""
     leader = database.view(Deadline(_LOOK_S)).leader
     if leader is None:
         raise Unknown("nobody leads the database: there is nobody to be second to")

@@ -1,4 +1,4 @@
-"""What the followers of a database have: everything that was stored, a moment later; and they take no writes."""
+"""Checks of replicas without a fault: they have each write a moment later, and they are read-only."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 
 
 @dataclass(frozen=True, slots=True)
 class ReplicaVisibility:
-    """On which followers a stored row is visible."""
+    """On which replicas a stored row is visible."""
 
     followers: Sequence[str]
     have_it: Sequence[str]
@@ -33,7 +33,7 @@ class ReplicaVisibility:
 
 
 def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bool:
-    """A follower that is far behind has not even the table yet."""
+    """A replica that lags far does not even have the table yet."""
     try:
         return bool(system.sql.ask(pod.ip, query, list(parameters)))
     except QuestionFailed as error:
@@ -43,14 +43,14 @@ def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> b
 
 
 def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
-    """Looks on every follower for a row that this query finds where it is."""
+    """Runs a query for a row on every replica."""
     pods = postgres_of(system).followers()
     found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
     return ReplicaVisibility([pod.name for pod in pods], found)
 
 
 def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
-    """Matches when exactly so many followers exist and all of them have the row."""
+    """Matches when exactly so many replicas exist and all of them have the row."""
 
     def complaints(copies: ReplicaVisibility) -> list[str]:
         return [] if len(copies.followers) == len(copies.have_it) == number else [str(copies)]
@@ -60,13 +60,13 @@ def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
 
 @dataclass(frozen=True, slots=True)
 class WriteAttempts:
-    """What followers said when somebody tried to write to them: name and the database's code, empty if accepted."""
+    """Name and SQLSTATE of each replica that a write was sent to; the SQLSTATE is empty if it accepted."""
 
     answers: Sequence[tuple[str, str]]
 
 
 def try_to_write_to_followers(system: Installation) -> WriteAttempts:
-    """One write straight to each follower, under the suite's own account and in its own table."""
+    """One write straight to each replica, under the suite's own account and in its own table."""
     client: SqlClient = system.direct_sql
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
     answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in postgres_of(system).followers()]
@@ -76,7 +76,7 @@ def try_to_write_to_followers(system: Installation) -> WriteAttempts:
 
 
 def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
-    """Matches when every follower refused because it only reads."""
+    """Matches when every replica refused with read_only_sql_transaction."""
 
     def complaints(attempts: WriteAttempts) -> list[str]:
         wrong = [(name, code) for name, code in attempts.answers if code != _READ_ONLY]
@@ -86,7 +86,7 @@ def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
 
 
 def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
-    """Who does not have a confirmed write yet, and why, if a setting tells it; also who is missing."""
+    """The replicas that are missing or lack a confirmed write, with their apply delay if they have one."""
     question, pods = _NEWEST.format(table=postgres_of(system).table), postgres_of(system).followers()
     least = postgres_of(system).entry.least - 1
     found = [] if len(pods) >= least else [f"{len(pods)} copies instead of {least}"]
@@ -104,7 +104,7 @@ def newest_write(world: World) -> Attempt:
 
 
 def demand_fresh_copies(world: World, limit: float) -> None:
-    """Raises Broken unless every follower has what was confirmed last `limit` seconds later."""
+    """Raises Broken unless every replica has what was confirmed last `limit` seconds later."""
     system, newest = world.installation, newest_write(world)
     everywhere: ComplaintMatcher[list[str]] = without_complaints("the newest write on every copy", lambda seen: seen)
     reason = f"A copy of the database is more than {limit:g} s behind"

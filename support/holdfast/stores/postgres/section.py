@@ -28,7 +28,7 @@ class DatabaseAccount(Account):
 
 
 class Backup(Section):
-    """Who makes backups of a database, and how fresh the latest was agreed to be."""
+    """The CronJob that backs a database up, and how old the latest backup may be."""
 
     cronjob: Name
     """the CronJob that makes them"""
@@ -41,7 +41,7 @@ class ManagerSection(Section):
 
     @property
     def roles(self) -> tuple[str, str, str]:
-        """The pod label that tells the role, and its values on the primary and on a replica."""
+        """The pod label that holds the role, and its values on the primary and on a replica."""
         raise TypeError(f"{type(self).__name__} must say how its pods are labelled")
 
     @property
@@ -97,7 +97,6 @@ class PostgresSection(_Managed):
 
     @property
     def failover(self) -> ManagerSection | None:
-        """That manager's section."""
         return getattr(self, self.manager) if self.manager else None
 
     @property
@@ -107,7 +106,6 @@ class PostgresSection(_Managed):
 
     @property
     def operated(self) -> Operated | None:
-        """The custom resource of an operator."""
         return self.failover.operated if self.failover else None
 
     @property

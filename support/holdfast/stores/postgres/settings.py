@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients
 
 Figure = tuple[str, str]  # name and value
-MODE = "synchronous_mode"  # whether a copy must have each write; every manager's settings have it, and `pause`
+MODE = "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
 PAUSED = "nobody may take over: the failover is paused"
@@ -32,15 +32,15 @@ class FailoverSettings:
 
     @property
     def lease(self) -> float:
-        """Seconds for which a silent leader keeps its role."""
+        """Seconds for which a silent primary keeps its role."""
         return max(_SMALLEST_TTL, self.ttl)
 
     def takeover(self) -> RecoveryBudget:
-        """Another member leads and the application writes to it."""
+        """Another member is promoted and the application writes to it."""
         return budgets.takeover(self.lease, self.loop_wait)
 
     def restart(self) -> RecoveryBudget:
-        """The same member leads again."""
+        """The primary restarts in place."""
         return budgets.restart_in_place(self.loop_wait)
 
     def frozen_supervisor(self) -> RecoveryBudget:
@@ -48,7 +48,7 @@ class FailoverSettings:
         return budgets.frozen_supervisor(self.deadline, self.pool_wait)
 
     def lost_node(self) -> RecoveryBudget:
-        """The leader's machine is gone."""
+        """The primary's node is gone."""
         return budgets.node_lost(self.lease, self.loop_wait)
 
     def blame(self, limit: float) -> list[str]:
@@ -83,5 +83,5 @@ def failover_settings(database: Mapping[str, Any], clients: Clients) -> Failover
 
 
 def is_synchronous(settings: Mapping[str, Any]) -> bool:
-    """Whether the failover's settings demand that a copy has each write before it is confirmed."""
+    """Whether the manager's settings demand synchronous replication."""
     return str(settings.get(MODE, False)).lower() not in ("false", "off", "0", "none")

@@ -59,7 +59,7 @@ DO $$ BEGIN
 END $$
 """
 _OF_LEDGER = "WITH gone AS (DELETE FROM {table} WHERE ledger_id = %s RETURNING 1) SELECT count(*) FROM gone"
-# Six digits end the name of a ledger; what stands before them is its run. A day is as long as shops may be left.
+# A ledger's name is its run and six hex digits. Rows older than a day belong to no live run.
 _ORPHANED = """
 WITH gone AS (
     DELETE FROM {table}
@@ -68,7 +68,7 @@ WITH gone AS (
 ) SELECT count(*) FROM gone
 """
 _FORGOTTEN_S = 10.0  # seconds; some thousand rows without an index go in far less than one
-_FORBIDDEN = "42501"  # the database's code for a missing right
+_FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
 
 
 def table_in(schema: str) -> str:
@@ -77,7 +77,7 @@ def table_in(schema: str) -> str:
 
 
 class OwnTable:
-    """The table at the leader, asked under the account that owns it."""
+    """The table at the primary, asked under the account that owns it."""
 
     def __init__(self, sql: SqlClient, leader: str, schema: str = "") -> None:
         self._sql, self._leader, self._schema = sql, leader, schema
@@ -116,7 +116,7 @@ class OwnTable:
         self._sql.ask(self._leader, _REMOVE.format(ledger=ledger), within=_FORGOTTEN_S)
 
     def left(self, ledger: str) -> Sequence[str]:
-        """The statements that remove what was made for a ledger, for whoever has to do it when the suite has died."""
+        """The statements that remove what was made for a ledger; the observer runs them if holdfast has died."""
         return [] if self._schema else [_REMOVE.format(ledger=ledger)]
 
     def forget_left_overs(self, dead: Collection[str]) -> int:

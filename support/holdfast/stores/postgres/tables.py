@@ -1,4 +1,4 @@
-"""The tables that a database must have, and whether what belongs to something is ever there without it."""
+"""Checks that a database has the tables of the profile, and no child rows without a parent row."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.stores.postgres.cluster import Postgres
 
 # The wanted tables that are there, each with the statement that counts its rows without an owner (none without a
-# foreign key); and whether anybody works here. A name is looked for as it is spelt, then as SQL would read it. Names
+# foreign key); and the number of other sessions. A name is looked for as it is spelt, then as SQL would read it. Names
 # reach the server as parameters only, and come back quoted by it.
 _THERE = """
 WITH wanted AS (SELECT * FROM unnest(%s::text[], %s::text[]) AS t (name, owner)),
@@ -50,11 +50,9 @@ class Tables(Agreement, Answers):
     slowest: float  # seconds for the answers of one database
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
         return self.wrong
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """See Answers."""
         return [f"a database took {self.slowest:.1f} s"] if self.slowest > limit else []
 
 

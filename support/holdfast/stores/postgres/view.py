@@ -1,4 +1,4 @@
-"""What all sources tell of a PostgreSQL cluster at one moment, and what is wrong with that."""
+"""All sources' view of a PostgreSQL cluster at one moment, and what is wrong with it."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.settings import MODE
 
 _MEGABYTE = 1_000_000  # bytes of lag that the promise allows
-_COPYING = ("sync", "quorum")  # as the leader says of copies that have each write before it is confirmed
+_COPYING = ("sync", "quorum")  # values of sync_state for synchronous replicas
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,16 +20,15 @@ class Member:
     """One database member and what it says of itself."""
 
     pod: Pod
-    label: str  # role by label: leader, follower, or whatever stands there
+    label: str  # the value of its role label
     follows: bool | None  # None: it did not answer
-    receiver: str  # state of its stream from the leader
-    names: Sequence[str] | None  # whom it takes for the leader; None: members are not told who leads
+    receiver: str  # state of its stream from the primary
+    names: Sequence[str] | None  # the primaries that it reports; None: members do not know the primary by name
     timeline: int = 0  # 0: it did not say
     error: str = ""
 
     @property
     def name(self) -> str:
-        """The member's name."""
         return self.pod.name
 
 
@@ -38,10 +37,10 @@ class ClusterView:
     """All sources at one moment."""
 
     members: Sequence[Member]
-    record_leader: str  # who the leader record names
-    record_address: str  # the address behind the leader Service
-    sync_follower: str  # who the synchronisation record names, or the leader where there is none
-    replication: Sequence[Row]  # the leader's list of its followers
+    record_leader: str  # the member in the leader record
+    record_address: str  # the address behind the primary Service
+    sync_follower: str  # by the manager's record, or by the primary where there is none
+    replication: Sequence[Row]  # pg_stat_replication on the primary
     settings: Mapping[str, Any] = field(default_factory=dict)
     leader_label: str = "master"
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
@@ -54,11 +53,11 @@ class ClusterView:
 
     @property
     def timeline(self) -> int:
-        """The leader's timeline as it tells it itself, 0 when it does not."""
+        """The timeline that the primary reports, 0 when it does not."""
         return self.leader.timeline if self.leader else 0
 
     def lost_with(self, node: str) -> list[str]:
-        """Why nobody may take over when the leader's machine is lost: only a synchronous copy may."""
+        """Why no member may take over when the primary's node is lost: only a synchronous replica may."""
         copies = [member for member in self.members if member.name in synchronous_in(self.replication)]
         if not copies or any(member.pod.node != node for member in copies):
             return []
@@ -73,9 +72,9 @@ class ClusterView:
 
 
 def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
-    """Matches when every source names the same leader, `followers` others follow it, and one of them synchronously.
+    """Matches when every source names the same primary, and it has `followers` replicas, one of them synchronous.
 
-    A synchronous follower that no write waits for is none.
+    A synchronous replica that no commit waits for does not count.
     """
 
     def complaints(view: ClusterView) -> list[str]:
@@ -88,7 +87,7 @@ def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
 
 
 def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
-    """Matches when every source names the same leader and `followers` others follow it, synchronously or not."""
+    """Matches when every source names the same primary, and it has `followers` replicas, synchronous or not."""
     return without_complaints(
         f"one leader named by every source, {followers} streaming followers on its timeline",
         lambda view: [*disputes_in(view), *gaps_in(view, followers)],
@@ -96,7 +95,7 @@ def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
 
 
 def disputes_in(view: ClusterView) -> list[str]:
-    """Why it is not certain that exactly one member leads."""
+    """Why it is not certain that there is exactly one primary."""
     leader = view.leader
     if leader is None and len(view.behind) > 1:
         names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
@@ -123,7 +122,7 @@ def disputes_in(view: ClusterView) -> list[str]:
 
 
 def gaps_in(view: ClusterView, followers: int) -> list[str]:
-    """What keeps the other members from being fresh replicas of the leader."""
+    """What keeps the other members from being fresh replicas of the primary."""
     leader = view.leader
     if leader is None:
         return []
@@ -153,5 +152,5 @@ def asynchrony_in(view: ClusterView) -> list[str]:
 
 
 def synchronous_in(replication: Sequence[Row]) -> list[str]:
-    """The replicas that the leader waits for."""
+    """The replicas that the primary waits for."""
     return sorted(str(row["name"]) for row in replication if row["sync_state"] in _COPYING)

@@ -1,4 +1,4 @@
-"""Writers of the suite's own: straight to a database member, into a table that nobody else uses."""
+"""holdfast's own writers: directly to a database member, into a table of their own."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from holdfast.scenario.traffic import DENSE, DIRECT, LONGEST_S, MINORITY, Traffi
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import postgres_of
 
-_RATE = 10.0  # writes per second: new connections, each costs the leader a process
-# Beside other writers, who tell the time more finely. Ten took a seventh of two slow processors, which then were full.
+_RATE = 10.0  # writes per second: new connections, each costs the primary a process
+# Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
 _BESIDE_RATE = 5.0
 # On one kept connection. With asynchronous commits a crash takes up to the last 200 ms, which ten a second often miss.
 _DENSE_RATE = 100.0
@@ -22,7 +22,7 @@ _DENSE_FIRST = 50  # confirmed before the crash
 
 
 _PROBE = f"{__package__}.probe"
-_LEFT_S = 3.0  # seconds to remove what was left: the janitor, who asks for it, waits for five
+_LEFT_S = 3.0  # seconds to remove leftovers: the janitor, which requests it, waits for five
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class DirectProbe:
 
     name: str
     rate: float
-    host: str  # the leader Service, or the address of one member
+    host: str  # the primary Service, or the address of one member
     user: str
     password: str = field(repr=False)
     database: str = ""
@@ -60,14 +60,12 @@ class Writes(Traffic):
     probe: DirectProbe = field(kw_only=True)
 
     def thicken(self, within: float) -> None:
-        """See Traffic."""
         fast = replace(self.probe, name=DENSE, rate=_DENSE_RATE, kept=True)
         self.others.append(run := self.observer.start(ProbePlan([fast], LONGEST_S), self.run.node))
         run.wait_confirmed(_DENSE_FIRST, DENSE, within)
 
     @property
     def writers(self) -> Sequence[str]:
-        """See Traffic."""
         return (DIRECT, MINORITY, DENSE)
 
 
@@ -81,10 +79,10 @@ def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: 
 
 
 def write(system: Installation) -> Traffic:
-    """Somebody writes to whoever leads, each time on a new connection to the address for writes."""
+    """Starts a writer that opens a new connection to the write Service for each row."""
     database, ledger = postgres_of(system), new_ledger(system)
     database.demand_access()
-    # Before there is anything to remove; undone after the writers have ended and the database is whole again.
+    # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     database.own_table.make(ledger)
     probe = direct_probe(system, DIRECT, database.leader_address, ledger, _RATE)
@@ -94,7 +92,7 @@ def write(system: Installation) -> Traffic:
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:
-    """Somebody on a member's own machine writes straight to that member."""
+    """Starts a writer on a member's own node that writes directly to that member."""
     probe = direct_probe(system, MINORITY, pod.ip, traffic.ledger)
     traffic.must_write.append(MINORITY)
     traffic.others.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))

@@ -1,4 +1,4 @@
-"""Why a Redis or a Sentinel that runs turns the suite away, and what mends that."""
+"""Maps the authentication and ACL errors of Redis and Sentinel to remedies."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A Redis seen from its servers and from its Sentinels (the watchers): who is the master, according to whom."""
+"""Queries the servers and Sentinels of a Redis for its master and replicas."""
 
 from __future__ import annotations
 
@@ -37,16 +37,15 @@ from holdfast.stores.store import Leadership, Store
 SERVER = Processes("cache", """cache() { tree "$(root '(redis|valkey|keydb)-server')"; }""")
 _ASK_S = 3.0  # a server that is well answers in milliseconds; a paused one must not hold up the view of the others
 _ALL_KEYS = 1_000_000  # far above what 32 MB can hold
-_HELD_S = 1.0  # a server that lets everybody wait answers nobody, and one that does not answers in milliseconds
+_HELD_S = 1.0  # a paused server does not answer at all, any other within milliseconds
 
 
 class _Answering(Workload):
-    """Whoever speaks Redis."""
+    """A workload that speaks RESP."""
 
     keys = ""  # what stands before its keys in the profile
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
-        """See Workload."""
         where = (ip, port or self.entry.port)
         try:
             asked = self.system.observer.ask_redis(*where, self.password, [["PING"]], within=within)
@@ -74,7 +73,7 @@ class _Answering(Workload):
 
 
 class Sentinels(_Answering):
-    """Who watches a Redis: whether they agree is seen from the Redis."""
+    """The Sentinels of a Redis, which itself checks that they agree."""
 
     keys = "sentinel."
 
@@ -86,7 +85,7 @@ class Sentinels(_Answering):
 
 
 class Redis(_Answering, Store):
-    """One Redis of the profile, as its servers and its Sentinels tell of it."""
+    """One Redis of the profile."""
 
     entry: RedisSection
 
@@ -98,7 +97,7 @@ class Redis(_Answering, Store):
 
     @property
     def sentinel(self) -> SentinelSection:
-        """Who watches it. Raises Unknown when the profile does not say."""
+        """Raises Unknown when the profile names no Sentinels."""
         if self.entry.sentinel is None:
             raise Unknown(f"the profile names no Sentinels for {self.name} (key `sentinel`)")
         return self.entry.sentinel
@@ -110,21 +109,21 @@ class Redis(_Answering, Store):
         return self.system.the(Sentinels, names[0])
 
     def view(self) -> CacheView:
-        """All servers and watchers, each asked anew. AccessDenied: if they keep the suite out."""
+        """Queries all servers and Sentinels. Raises AccessDenied if they keep holdfast out."""
         servers = [self._server(pod) for pod in self.pods() if not pod.leaving]
-        if sum(one.role == "master" for one in servers) > 1:  # a broken promise, whoever else cannot be reached
+        if sum(one.role == "master" for one in servers) > 1:  # breaks the promise, even if others are unreachable
             return CacheView(servers, self._watchers(), self.sentinel.quorum)
         watchers = self.watchers()
         missed = [
             one.pod.name for one in servers if any(w.misses_master and names_pod(w.master, one.pod) for w in watchers)
         ]
-        # Where no server answers and the Sentinels miss the master, too, it is not the way to them that is closed.
+        # If no server answers and the Sentinels cannot reach the master either, it is down, not firewalled.
         down = [one.pod.name for one in servers] if missed and all(one.error for one in servers) else missed
         self.access.judge([one.pod for one in servers], _errors(servers), down=down)
         return CacheView(servers, watchers, self.sentinel.quorum)
 
     def watchers(self) -> list[SentinelView]:
-        """What each watcher knows now. AccessDenied: if they keep the suite out."""
+        """Queries each Sentinel. Raises AccessDenied if they keep holdfast out."""
         watchers = self._watchers()
         self.sentinels.access.judge([one.pod for one in watchers], _errors(watchers))
         return watchers
@@ -137,7 +136,7 @@ class Redis(_Answering, Store):
         return self.system.observer.ask_redis(pod.ip, self.entry.port, self.password, words, within=within, node=node)
 
     def ask_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
-        """Commands to one watcher on one connection. ObserverError: no answer; RespError: refused."""
+        """Commands to one Sentinel on one connection. ObserverError: no answer; RespError: refused."""
         words, password = [list(command) for command in commands], self.sentinels.password
         return self.system.observer.ask_redis(pod.ip, self.sentinel.port, password, words, within=_ASK_S)
 
@@ -154,17 +153,17 @@ class Redis(_Answering, Store):
         return [str(key) for key in keys]
 
     def whole(self) -> ComplaintMatcher[CacheView]:
-        """Matches when one master has all its followers, and all watchers say so."""
+        """Matches when one master has all its replicas, and all Sentinels say so."""
         return agrees_on_one_master(self.entry.least - 1, self.sentinel.least)
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """See Component: a follower or a Sentinel is missing, or a Sentinel does not know them all."""
-        del deadline  # each question has a short time of its own
+        """A replica or a Sentinel is missing, or a Sentinel does not know them all."""
+        del deadline  # each query has its own timeout
         return list(self.whole().complaints(self.view())) if self.entry.sentinel else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """See Led. Its Sentinels know each other and every copy, so that another server can take over."""
-        del deadline  # each question has a short time of its own
+        """It is also a gap when the Sentinels do not know each other and every replica."""
+        del deadline  # each query has its own timeout
         view = self.view()
         gaps = gaps_in(view, self.entry.least - 1, self.sentinel.least)
         return Leadership(
@@ -172,8 +171,8 @@ class Redis(_Answering, Store):
         )
 
     def risks(self, deadline: Deadline) -> list[str]:
-        """See Led: a master that crashes comes back with what its disk has, and its replicas then copy that."""
-        del deadline  # each question has a short time of its own
+        """A master that crashes restarts with what its disk has, and its replicas then sync from that."""
+        del deadline  # each query has its own timeout
         if not (pods := self.ready_pods()):
             raise Unknown(f"no server of {self.name} is ready to tell its settings")
         found = []
@@ -201,7 +200,7 @@ class Redis(_Answering, Store):
         return "keeps nothing on disk, neither an append-only file nor snapshots"
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """See Workload. Servers that nothing in their containers can stop are told to let everybody wait."""
+        """Falls back to CLIENT PAUSE where no signal can stop the servers."""
         if not any(unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods):
             return super().frozen(pods, seconds)
         return ClientsPaused([self.place(pod) for pod in pods], seconds, self._tell)
@@ -230,7 +229,7 @@ class Redis(_Answering, Store):
         return recovery_budget.budget("cache takeover", *waits, ("client's discovery", 2), *cached)
 
     def down_after(self) -> float:
-        """Seconds of silence after which the watchers replace the master, as one of them has it now."""
+        """One Sentinel's live down-after-milliseconds, in seconds."""
         pods = self.sentinels.ready_pods()
         if not pods:
             raise Unknown("no watcher is ready to tell its settings")
@@ -276,7 +275,7 @@ class Redis(_Answering, Store):
         except RespError as error:
             if error.code == "NOPERM":
                 raise
-            return False  # the watcher answers this question with an error when it has no quorum
+            return False  # CKQUORUM answers with an error when there is no quorum
 
 
 def _errors(asked: Sequence[Server | SentinelView]) -> dict[str, str]:

@@ -93,7 +93,7 @@ def _appends(one: Workload, server: Json) -> str:
     said = _APPENDS.findall("\n".join([*(f"appendonly {value}" for value in variables), files, command]))
     if said:
         return str(said[-1])  # as Redis reads them: the last line counts, and arguments come after files
-    # A whole configuration, or a command line without one, that says nothing of it leaves Redis's default.
+    # A complete configuration, or a command line without one, that does not set it leaves Redis's default.
     return "no" if re.search(r"^\s*save\s", files, re.MULTILINE) or _PLAIN_START.match(command) else ""
 
 
@@ -140,7 +140,7 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
 
 
 def _quorum_risks(sentinel: Workload, quorum: int) -> Iterator[str]:
-    """Whether enough Sentinels are there to agree on another master, also when one of them or a machine is lost."""
+    """Whether enough Sentinels remain to elect a master, also when one of them or a node is lost."""
     needed = max(quorum, sentinel.size // 2 + 1)  # the quorum finds the master away, most of them choose another one
     if needed > sentinel.size:
         yield f"the quorum of {quorum} cannot be reached by {sentinel.size} Sentinels (RD-102, RD-103, RD-106)"

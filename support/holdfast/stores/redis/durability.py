@@ -1,4 +1,4 @@
-"""A value with a lifetime while every server of a Redis is lost in turn: is it the same, wherever it lies?"""
+"""Checks that a key and its TTL survive the loss of every Redis server in turn."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ from holdfast.stores.leaders import refuse_loss
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView
 
-_PATIENCE_S = 90.0  # seconds that are waited for a lost server: longer than promised, so that lateness has a figure
+_PATIENCE_S = 90.0  # seconds to wait for a lost server: longer than promised, so that lateness is measured
 _LOSSES_S = 300.0  # seconds that a value lives which is to outlive every server: four losses of a minute each
-_DRIFT_S = 3.0  # seconds: lifetimes are told in whole seconds, and machines' clocks differ a little
+_DRIFT_S = 3.0  # TTLs are reported in whole seconds, and node clocks differ a little
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class Value:
 
 
 class ValueClient(Protocol):
-    """How a value gets in, and how it is shown to whoever left it there."""
+    """Stores a value and reads it back as its owner would."""
 
     @property
     def word(self) -> str:
@@ -43,7 +43,7 @@ class ValueClient(Protocol):
 
     @property
     def place(self) -> str:
-        """Who shows it, such as the shop."""
+        """Where it is read back, such as "the master"."""
 
     def put(self, world: World, value: Value, seconds: int) -> None:
         """Stores it for so long. Raises Broken with the cause when that is refused."""
@@ -68,12 +68,10 @@ class DirectValueClient:
         cache.ask_server(_master(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
 
     def show(self, world: World, value: Value) -> ValueReading:
-        """As the present master has it."""
         master = _master(redis_of(world.installation).view())
         return replace(_on_server(world.installation, self, master, value), place=self.place)
 
     def plain(self, stored: str) -> str:
-        """What was written is what is there."""
         return stored
 
 
@@ -92,7 +90,7 @@ class KeptValue:
 class ValueReading:
     """What was found at one place, asked between `before` and `after`."""
 
-    place: str  # who showed it, or the name of a server
+    place: str  # the client's place, or the name of a server
     content: str | None  # None: it is not there
     left: float  # seconds of lifetime that remain; negative: it has none
     before: float
@@ -123,7 +121,7 @@ class ServerLoss:
     server: str
     how: str
     was_master: bool
-    back: float | None  # seconds until everybody agreed again, with this server; None: not within the patience
+    back: float | None  # seconds until all agreed again, this server included; None: not within _PATIENCE_S
     trouble: str  # what was still wrong then
     on_servers: Sequence[ValueReading]
     shown: ValueReading  # to its owner
@@ -216,7 +214,7 @@ def _lose(world: World, kept: KeptValue, name: str, how: str) -> ServerLoss:
 
 
 def _await_back(world: World, name: str) -> str:
-    """Waits until the server is ready and everybody agrees on one master; what is still wrong at the end."""
+    """Waits until the server is ready and all agree on one master; returns what is still wrong at the end."""
     system = world.installation
     whole = redis_of(system).whole()
 
@@ -264,7 +262,7 @@ def _master(view: CacheView) -> Pod:
 def come_back_with_the_value(limit: float) -> ComplaintMatcher[ServerLosses]:
     """Matches when every lost server was back in time and each time every server had the value unchanged.
 
-    Raises Unknown when no server that held the master's role was lost: a lost follower alone proves nothing.
+    Raises Unknown when no server that held the master's role was lost: a lost replica alone proves nothing.
     """
 
     def complaints(seen: ServerLosses) -> list[str]:
@@ -319,11 +317,11 @@ def _risen(earlier: float, later: float) -> str:
 
 @dataclass(frozen=True, slots=True)
 class ValuePlace:
-    """Where a value was found, and where the name of the master leads."""
+    """Where a value was found, and what the master's host name resolves to."""
 
-    master: str  # the instance that the watchers name
+    master: str  # the pod that the Sentinels name
     name: str  # the host name by which they name it
-    same_server: bool  # whether name and instance are one and the same server process
+    same_server: bool  # whether name and pod are the same server process
     has_value: bool
 
     def __str__(self) -> str:

@@ -1,4 +1,4 @@
-"""A Redis whose master is lost or silent, whose followers are away, or that is away altogether."""
+"""Incidents of a Redis: its master is lost or frozen, its replicas are away, or all of it is."""
 
 from __future__ import annotations
 
@@ -28,17 +28,17 @@ from holdfast.stores.redis.writer import read_at
 _SWITCHED = "+switch-master"
 _JOURNAL_S = 300  # seconds of the Sentinels' logs that are read
 _NEEDED = 40  # writes tried in the time in which all must be refused: two seconds of them
-_REFUSED = "NOREPLICAS"  # Redis's own word for "nobody copies"
+_REFUSED = "NOREPLICAS"  # the error when min-replicas-to-write is not met
 _SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
 
 @dataclass(slots=True)
 class MasterFailover(Failover):
-    """What is known of one incident of a Redis; the leader is its master."""
+    """What is known of one incident of a Redis; the primary is its master."""
 
     before: CacheView
     noun: str = field(default=CACHE, kw_only=True)
-    replaced: bool = field(default=False, kw_only=True)  # whether another server was seen to lead instead
+    replaced: bool = field(default=False, kw_only=True)  # whether another server was seen as master
 
     @property
     def name(self) -> str:
@@ -46,7 +46,7 @@ class MasterFailover(Failover):
         return self.before.watchers[0].master
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
-        """Every Sentinel names the same other server. The servers are not asked: a silent one would hold up a look."""
+        """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay the poll."""
 
         def complaints(seen: Sequence[SentinelView]) -> list[str]:
             names = {watcher.master for watcher in seen if not watcher.error}
@@ -75,7 +75,7 @@ class MasterFailover(Failover):
         demand_writes(self, self.noun, limit, what)
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """Who is the master now."""
+        """The master before and after, and the unreplicated writes."""
         del limit
         master = redis_of(self.system).view().master
         after = master.pod.name if master else "nobody"
@@ -95,13 +95,13 @@ class MasterFailover(Failover):
         return back_since(attempts, since, self.fault) if since else downtime(attempts, self.fault)
 
     def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
-        """Customers wait until a write is accepted; the verdict also waits until a replica has it."""
+        """Clients wait until a write is accepted; the verdict also waits until a replica has it."""
         noticed = replace(seen, bounds=self.plain_writes(since)) if seen.probe == COPIED else seen
         return Incident._outage(self, noticed, limit, since)
 
 
 def _that_switched(incident: Incident) -> list[str]:
-    """The Sentinels whose logs tell of the switch, or that write none."""
+    """The Sentinels whose logs have +switch-master, or that write no log."""
     system, found = incident.system, []
     for pod in redis_of(system).sentinels.ready_pods():
         container = redis_of(system).sentinel.container
@@ -111,7 +111,7 @@ def _that_switched(incident: Incident) -> list[str]:
 
 
 def demand_former_master_follows(world: World, limit: float) -> None:
-    """Raises Broken unless the former master is a follower and all are online, in time after its return."""
+    """Raises Broken unless the former master is a replica and all are online, in time after its return."""
     incident, followers = MasterFailover.of(world), redis_of(world.installation).entry.least - 1
 
     def complaints(view: CacheView) -> list[str]:
@@ -131,7 +131,7 @@ def demand_former_master_follows(world: World, limit: float) -> None:
 
 @dataclass(frozen=True, slots=True)
 class RefusedWrites:
-    """What became of writes while both followers stood still, and afterwards."""
+    """The outcomes of writes while both replicas were frozen, and afterwards."""
 
     limit: float
     tried: Sequence[Attempt]  # from `limit` seconds after the fault until its end
@@ -149,7 +149,7 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     if known and limit == known.limit:  # the writer has ended
         return known
     incident, traffic = MasterFailover.of(world), world.incident.traffic
-    # The followers go on by themselves so many seconds after the command that stopped the first of them was sent.
+    # The replicas resume by themselves so many seconds after the first of them was sent SIGSTOP.
     over = incident.fault + incident.injection.fault.seconds
     incident.await_end()
     traffic.settle(over, world.suite.limits.settle)
@@ -177,7 +177,7 @@ def _back(attempts: Sequence[Attempt], over: float) -> float | None:
 
 
 def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
-    """Matches when every write was refused for want of a copy, and none of the refused ones is stored."""
+    """Matches when every write was refused with NOREPLICAS, and none of the refused ones is stored."""
 
     def complaints(seen: RefusedWrites) -> list[str]:
         accepted = [one for one in seen.tried if one.outcome in ("ok", "uncopied")]
@@ -206,7 +206,7 @@ def _doubts(seen: RefusedWrites) -> list[str]:
 
 
 def accepts_again(limit: float) -> ComplaintMatcher[RefusedWrites]:
-    """Matches when copied writes went on by themselves, `limit` seconds after the followers were back at the latest."""
+    """Matches when replicated writes resumed by themselves within `limit` seconds after the replicas were back."""
 
     def complaints(seen: RefusedWrites) -> list[str]:
         if seen.back is None:

@@ -30,24 +30,20 @@ class CacheFlushed(NothingToRevert):
     kind: str = field(default="cache-emptied", init=False)
     seconds: float = field(default=0.0, init=False)
     why: str = field(default="whoever has filled the cache fills it again", init=False)
-    _mark: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a key that nobody else has
+    _mark: str = field(default_factory=lambda: f"hf:{secrets.token_hex(6)}", init=False)  # a unique key
 
     @property
     def target(self) -> str:
-        """Which server."""
         return f"everything in {self.namespace}/{self.pod}"
 
     def rights(self) -> Sequence[Permission]:
-        """None beyond those of every run: the server itself is told."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """It answers."""
         del cluster
         return f"{self.tell(['DBSIZE'])[0]} keys in its first database"
 
     def inject(self, cluster: Cluster) -> None:
-        """Gives it something to forget first."""
         del cluster
         self.tell(["SET", self._mark, "1", "EX", "60"], ["FLUSHALL"])  # seconds: it goes also where nothing else does
 
@@ -61,7 +57,7 @@ class CacheFlushed(NothingToRevert):
 
 @dataclass(slots=True)
 class ClientsPaused:
-    """Redis answers nobody for `seconds`, its watchers neither; then it goes on by itself."""
+    """CLIENT PAUSE: Redis answers no client for `seconds`, not even its Sentinels; then it resumes by itself."""
 
     places: Sequence[Place]
     seconds: float
@@ -70,47 +66,39 @@ class ClientsPaused:
 
     @property
     def target(self) -> str:
-        """Which servers."""
         return f"every client of {', '.join(map(str, self.places))}"
 
     @property
     def namespace(self) -> str:
-        """The namespace of the pods."""
         return self.places[0].namespace
 
     def rights(self) -> Sequence[Permission]:
-        """None beyond those of every run: the servers themselves are told."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pods are ready."""
         for place in self.places:
             container_state(cluster, place, must_be_ready=True)
         return "answering"
 
     def remedies(self) -> Sequence[Remedy]:
-        """The servers keep the time themselves."""
         return [ByItself(f"the servers go on after {self.seconds:g} s")]
 
     def inject(self, cluster: Cluster) -> None:
-        """Tells them, one after the other."""
         del cluster
         for place in self.places:
             self.tell(place.pod, ["CLIENT", "PAUSE", str(int(self.seconds * 1000)), "ALL"])  # milliseconds
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """None of them answers."""
         del cluster, within
         if answering := [str(place) for place in self.places if self._answers(place)]:
             raise FaultFailed(f"{', '.join(answering)} still answers although everybody was to wait")
         return f"{len(self.places)} servers let everybody wait"
 
     def revert(self, cluster: Cluster) -> None:
-        """Nothing to do: whoever lets everybody wait takes no order either."""
+        """Nothing to do: a paused server takes no command either."""
         del cluster
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """They answer again."""
         del cluster
 
         def look(_: Deadline) -> list[str]:

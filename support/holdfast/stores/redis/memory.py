@@ -1,4 +1,4 @@
-"""Whether the servers of a Redis have room for what they are given, or throw away other data for it."""
+"""Checks that the servers of a Redis have free memory and evict no keys."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from holdfast.stores.redis.cluster import Redis, facts_of
 
 _KEY = "hf:room"
 _LIVES_S = 60  # seconds; then the key goes by itself
-_MEGABYTE = 1_000_000  # bytes that must be left: whoever has less throws something away with the next few customers
+_MEGABYTE = 1_000_000  # bytes that must be free: with less, the next few writes evict keys
 _KEEPS_ALL = "noeviction"
 
 
 @dataclass(frozen=True, slots=True)
 class Memory:
-    """What a server tells of its memory; `refused` is what the master said to something new."""
+    """A server's memory statistics; `refused` is the master's error for a new key."""
 
     server: str
     evicted: int  # keys that it has thrown away since its start

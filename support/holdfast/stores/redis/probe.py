@@ -12,10 +12,10 @@ from holdfast.observer.agent.result import Result
 
 
 class CacheProbe(LedgerProbe):
-    """SET and WAIT for one copy, on the master that a watcher names; asked anew for each attempt."""
+    """SET and WAIT for one replica, on the master that a Sentinel names; looked up for each attempt."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 3.0)  # seconds; three watchers of 1 s each may have to be asked
+        super().__init__(spec, 3.0)  # seconds; three Sentinels of 1 s each may have to be asked
         self._watchers: list[str] = list(spec["watchers"])
         self._master = str(spec["master"])
         self._password = str(spec.get("password", ""))
@@ -40,7 +40,7 @@ class CacheProbe(LedgerProbe):
             async with asyncio.timeout_at(end):
                 await connection.ask("SET", key, str(self.note(seq)), "EX", "3600")  # an hour, then it goes by itself
                 accepted = True
-                copies = int(await connection.ask("WAIT", "1", "500"))  # one follower within 500 ms
+                copies = int(await connection.ask("WAIT", "1", "500"))  # one replica within 500 ms
         except Refused as error:
             return Result("info" if accepted else "fail", str(error), answered_by=master)
         except (OSError, EOFError, TimeoutError) as error:

@@ -1,4 +1,4 @@
-"""The roles of all cache servers, looked at five times a second while one of them is restarted."""
+"""Samples the roles of all Redis servers five times a second while one of them is restarted."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from holdfast.stores.redis.cluster import facts_of, redis_of
 from holdfast.stores.redis.switchover import SentinelFailover
 from holdfast.stores.redis.view import CacheView
 
-_RATE = 5.0  # looks per second, as promised
+_RATE = 5.0  # samples per second, as promised
 _ASK_S = 1.0  # seconds for one answer: a server that is well answers in milliseconds
 _THREADS = 15  # three servers, each asked five times a second, for one second each at most
 _BACK_S = 60.0  # seconds until the restarted server works again
-_AFTER_S = 12.0  # seconds of looks after that: watchers put a wrong role right only after eight
-_MISSED_S = 3.0  # seconds that a server may have run when it is first seen: its address is told a moment later
-_SEEN_SHARE = 0.8  # of the planned looks must have been made, or they were not five a second
+_AFTER_S = 12.0  # seconds of sampling after that: Sentinels correct a wrong role only after eight
+_MISSED_S = 3.0  # uptime that a server may have when it is first seen: its pod IP is reported a moment later
+_SEEN_SHARE = 0.8  # of the planned samples must have been taken, or the rate was not kept
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +55,7 @@ class Sample:
 
 @dataclass(slots=True)
 class RoleWatch:
-    """Looks at planned times until it is stopped, whatever the servers do."""
+    """Samples on schedule until it is stopped, however slow the servers are."""
 
     system: Installation
     samples: list[Sample] = field(default_factory=list)
@@ -65,7 +65,6 @@ class RoleWatch:
     error: str = ""
 
     def start(self) -> None:
-        """Begins to look."""
         self._running = self._pool.submit(self._look_on, self.system.observer.nodes()[0])
 
     def stop(self) -> None:
@@ -105,19 +104,18 @@ class RestartedServer:
 
     server: str
     process: str  # identity of its process before
-    master: str  # who was master
+    master: str  # the master before the restart
     begin: float
     end: float
     samples: Sequence[Sample]
 
     @property
     def life(self) -> list[Sample]:
-        """Looks in which the new process answered."""
+        """The samples in which the new process answered."""
         seen = [(one, one.servers.get(self.server)) for one in self.samples]
         return [one for one, told in seen if told and told.process and told.process != self.process]
 
     def figures(self) -> list[tuple[str, str]]:
-        """What was seen, for the report."""
         age = f"{self.life[0].servers[self.server].age:.0f} s" if self.life else "never"
         return [
             ("looks", f"{len(self.samples)} in {self.end - self.begin:.1f} s"),
@@ -145,7 +143,7 @@ def _move_away_from_first(world: World) -> None:
 
 
 def lose_first_follower(world: World) -> RestartedServer:
-    """Deletes a follower by force and looks at all roles until it works again, and a while longer.
+    """Force-deletes a replica and samples all roles until it works again, and a while longer.
 
     It is the first server: the one that a wrong configuration always starts as the master.
     """
@@ -181,7 +179,7 @@ def _look_until_calm(world: World, before: Pod) -> None:
 
 
 def never_two_masters() -> ComplaintMatcher[RestartedServer]:
-    """Matches when no look showed two masters. Raises Unknown when there were too few looks to say so."""
+    """Matches when no sample showed two masters. Raises Unknown when there were too few samples to say so."""
 
     def complaints(seen: RestartedServer) -> list[str]:
         double = [one for one in seen.samples if len(one.masters) > 1]
@@ -215,7 +213,7 @@ def _doubts(seen: RestartedServer) -> list[str]:
 
 
 def takes_its_place(seen: RestartedServer) -> ComplaintMatcher[CacheView]:
-    """Matches when the restarted server follows and the watchers still name the master of before."""
+    """Matches when the restarted server is a replica and the Sentinels still name the same master."""
 
     def complaints(view: CacheView) -> list[str]:
         if view.master is None:
@@ -225,14 +223,14 @@ def takes_its_place(seen: RestartedServer) -> ComplaintMatcher[CacheView]:
         found = [] if view.master.pod.name == seen.master else [f"the watchers name {view.master.pod.name}"]
         if role != "slave":
             return [*found, f"{seen.server} is {role or 'silent'}"]
-        # Whoever has the role without the link gets nothing of what its master is told.
+        # A replica whose link is down receives no writes.
         return found if first and first.link == "up" else [*found, f"{seen.server} has no link to its master"]
 
     return without_complaints(f"{seen.server} follows {seen.master}", complaints)
 
 
 def demand_its_place(world: World) -> None:
-    """Raises Broken unless the restarted server ends up with the role that the watchers give it."""
+    """Raises Broken unless the restarted server ends up with the role that the Sentinels give it."""
     reason = "A restarted cache server did not take the role that the watchers give it"
     matcher, within = takes_its_place(world.things.get(RestartedServer)), world.suite.limits.at_rest
     world.eventually(lambda _: redis_of(world.installation).view(), matcher, within, reason)

@@ -38,5 +38,4 @@ class RedisSection(StoreSection):
 
     @property
     def failover(self) -> SentinelSection | None:
-        """Its Sentinels."""
         return self.sentinel

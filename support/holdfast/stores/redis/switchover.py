@@ -16,16 +16,16 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.observer.observer import RespError
 
-_SUITABLE_S = 45.0  # seconds; a watcher asks a follower how it is every 10 s, and after a restart some answers are old
+_SUITABLE_S = 45.0  # seconds; a Sentinel sends INFO to a replica every 10 s, and after a restart some replies are stale
 
 
 @dataclass(slots=True)
 class SentinelFailover(NothingToRevert):
-    """The watcher in `place` is asked to give the master's role to another cache server."""
+    """The Sentinel in `place` is asked to promote another server."""
 
     place: Place
-    master: str  # the name that watchers know it by
-    ask: Callable[[Sequence[str]], Any]  # a command to this watcher; raises RespError when it refuses
+    master: str  # the name that Sentinels know it by
+    ask: Callable[[Sequence[str]], Any]  # a command to this Sentinel; raises RespError when it refuses
     kind: str = field(default="cache-master-move", init=False)
     seconds: float = field(default=0.0, init=False)
     why: str = field(default="every server may be master", init=False)
@@ -33,20 +33,17 @@ class SentinelFailover(NothingToRevert):
 
     @property
     def target(self) -> str:
-        """Whose role."""
         return f"cache master of {self.master}"
 
     @property
     def namespace(self) -> str:
-        """The namespace of the watcher."""
         return self.place.namespace
 
     def rights(self) -> Sequence[Permission]:
-        """None beyond those of every run: the watcher itself is asked."""
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """The watcher names a master, and knows a follower that could be one."""
+        """The Sentinel names a master, and knows a replica that could be one."""
         del cluster
 
         def look(_: Deadline) -> bool:
@@ -57,7 +54,6 @@ class SentinelFailover(NothingToRevert):
         return f"{self._before} is master"
 
     def inject(self, cluster: Cluster) -> None:
-        """Asks for the move."""
         del cluster
         try:
             self.ask(["SENTINEL", "FAILOVER", self.master])
@@ -65,7 +61,6 @@ class SentinelFailover(NothingToRevert):
             raise FaultFailed(f"the watcher refused to move the master: {refused}") from refused
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The watcher names another server."""
         del cluster
         another = not_(equal_to(self._before))
         found = seen(lambda _: self._named(), another, within, "Another cache server must be master")
@@ -76,6 +71,6 @@ class SentinelFailover(NothingToRevert):
 
 
 def _is_suitable(told: Sequence[str]) -> bool:
-    """Whether a follower is up and in touch with its master, as a watcher demands of a successor."""
+    """Whether a replica is up and linked to its master, as a Sentinel requires for promotion."""
     facts = dict(zip(told[::2], told[1::2], strict=False))
     return (facts.get("flags"), facts.get("master-link-status")) == ("slave", "ok")

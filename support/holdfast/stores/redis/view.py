@@ -1,4 +1,4 @@
-"""What the servers and the Sentinels of a Redis tell at one moment, and what is wrong with that."""
+"""The view of a Redis's servers and Sentinels at one moment, and what is wrong with it."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.workloads import Pod
 
-_HIGHEST_LAG_S = 1  # seconds since a follower was last heard of
+_HIGHEST_LAG_S = 1  # seconds since a replica was last heard of
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,14 +17,14 @@ class Server:
 
     pod: Pod
     role: str  # master, slave, or empty when it did not answer
-    followers: Sequence[str]  # one text per follower, such as state=online,lag=0
-    link: str  # of a follower to its master: up or down
+    followers: Sequence[str]  # one text per replica, such as state=online,lag=0
+    link: str  # of a replica to its master: up or down
     error: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class SentinelView:
-    """One watcher and what it knows of the master."""
+    """One Sentinel and what it knows of the master."""
 
     pod: Pod
     master: str  # host name of the master
@@ -32,15 +32,15 @@ class SentinelView:
     others: int
     quorum: int
     quorum_ok: bool
-    tilted: bool  # its clock has jumped, or it was stopped: it takes part in nothing for a while
+    tilted: bool  # in TILT mode: its clock jumped or it was stopped, and it takes no action for a while
     resolves_names: str  # yes or no
     error: str = ""
-    reconfiguring: bool = False  # it has promoted a server, and is still telling the followers
+    reconfiguring: bool = False  # it has promoted a server, and is still reconfiguring the replicas
     misses_master: bool = False  # it cannot reach the master either
 
 
 class SentinelViews(list[SentinelView]):
-    """Watchers that print as whom they name."""
+    """Prints the master that each Sentinel names."""
 
     def __str__(self) -> str:
         return ", ".join(f"{watcher.pod.name} names {watcher.master or 'nobody'}" for watcher in self)
@@ -48,15 +48,15 @@ class SentinelViews(list[SentinelView]):
 
 @dataclass(frozen=True, slots=True)
 class CacheView:
-    """Servers and watchers at one moment."""
+    """Servers and Sentinels at one moment."""
 
     servers: Sequence[Server]
     watchers: Sequence[SentinelView]
-    promised_quorum: int  # 0: as many as the watchers are set to
+    promised_quorum: int  # 0: as many as the Sentinels are set to
 
     @property
     def master(self) -> Server | None:
-        """The server that most watchers name and that takes itself for the master; None while there is none."""
+        """The server that most Sentinels name and that reports the master role; None while there is none."""
         for server in self.servers:
             named = [watcher for watcher in self.watchers if names_pod(watcher.master, server.pod)]
             if server.role == "master" and len(named) * 2 > len(self.watchers):
@@ -69,7 +69,7 @@ class CacheView:
 
 
 def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
-    """Matches when all watchers name the same master and know everybody, and the servers agree."""
+    """Matches when all Sentinels name the same master and know all replicas and each other, and the servers agree."""
     return without_complaints(
         f"one master with {followers} online followers, named by {watchers} watchers that know each other",
         lambda view: [*gaps_in(view, followers, watchers), *disputes_in(view)],
@@ -90,14 +90,14 @@ def disputes_in(view: CacheView) -> list[str]:
 
 
 def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
-    """What is missing for another server to take over: a follower, a watcher, or what one knows of the others."""
+    """What is missing for another server to take over: a replica, a Sentinel, or what one knows of the others."""
     found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} watchers instead of {watchers}"]
     found += [*sentinels_without_replicas(view.watchers), *alone(view.watchers)]
     for watcher in view.watchers:
         name = watcher.pod.name
         if watcher.error:
-            continue  # told among the disputes
-        # A watcher never forgets an address: it may know more than there are.
+            continue  # reported among the disputes
+        # A Sentinel never forgets an address: it may know more than there are.
         if not _is_blind(watcher) and watcher.followers < followers:
             found.append(f"{name} knows {watcher.followers} followers instead of {followers}")
         if watcher.reconfiguring and watcher.followers > followers:
@@ -118,7 +118,7 @@ def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
 
 
 def alone(watchers: Sequence[SentinelView]) -> list[str]:
-    """Watchers that do not reach as many others as must agree: they could replace nobody either."""
+    """Sentinels that cannot reach a quorum, and so cannot fail over."""
     return [
         f"{one.pod.name} has no quorum: {one.quorum} must agree, and so many cannot be reached"
         for one in watchers
@@ -127,7 +127,7 @@ def alone(watchers: Sequence[SentinelView]) -> list[str]:
 
 
 def sentinels_without_replicas(watchers: Sequence[SentinelView]) -> list[str]:
-    """Watchers that know no follower could replace nobody; and why they do not, if their settings tell it."""
+    """Sentinels that know no replica cannot fail over; with the cause, if their settings show it."""
     blind = [watcher for watcher in watchers if _is_blind(watcher)]
     unresolved = any(watcher.resolves_names == "no" for watcher in blind)
     if not blind:
@@ -136,7 +136,7 @@ def sentinels_without_replicas(watchers: Sequence[SentinelView]) -> list[str]:
 
 
 def can_never_agree(watchers: Sequence[SentinelView]) -> bool:
-    """Whether their own settings keep the watchers from ever replacing a master, however long one waits."""
+    """Whether their own settings keep the Sentinels from ever replacing a master, however long one waits."""
     return any(one.quorum > len(watchers) or (_is_blind(one) and one.resolves_names == "no") for one in watchers)
 
 

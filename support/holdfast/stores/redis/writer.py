@@ -1,4 +1,4 @@
-"""Writers of the suite's own to a Redis: each write is confirmed when a follower has it, and looked for again."""
+"""holdfast's own writers to a Redis: a write is confirmed when a replica has it, and is read back later."""
 
 from __future__ import annotations
 
@@ -24,17 +24,16 @@ class CacheWriters(Traffic):
     """Writers whose verdicts wait for a replica, which a program that sends a plain SET does not."""
 
     def noticed(self, attempt: Attempt) -> Attempt:
-        """See Traffic: a write that no replica has yet was accepted all the same."""
+        """A write that no replica has yet was accepted all the same."""
         return replace(attempt, outcome="ok") if attempt.outcome == "uncopied" else attempt
 
     @property
     def all_titles(self) -> Mapping[str, str]:
-        """See Traffic."""
         return {**super().all_titles, CACHE: "cache writes"}
 
 
 def write_copied(system: Installation) -> Traffic:
-    """Somebody writes to the master that a Sentinel names, and has each write copied."""
+    """Starts a writer that sends SET and WAIT to the master that a Sentinel names."""
     ledger, redis = new_ledger(system), redis_of(system)
     sentinels = [f"{pod.ip}:{redis.sentinel.port}" for pod in redis.sentinels.ready_pods()]
     if not sentinels:
@@ -58,7 +57,7 @@ def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
 
 
 def stored(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
-    """What became of each attempt. By its own key: nobody knows how many others a search would have to go through."""
+    """Reads each attempt's own key: a SCAN would have to go through an unknown number of other keys."""
     rows = []
     for start in range(0, len(attempts), _KEYS_AT_ONCE):
         some = attempts[start : start + _KEYS_AT_ONCE]

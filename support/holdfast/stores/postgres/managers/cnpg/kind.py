@@ -33,16 +33,13 @@ class CloudNativePGSection(ManagerSection):
 
     @property
     def roles(self) -> tuple[str, str, str]:
-        """As the operator sets them."""
         return _ROLES
 
     @property
     def operated(self) -> Operated:
-        """Its Cluster."""
         return Operated("Cluster", self.cluster, f"{_CLUSTER}={self.cluster},cnpg.io/podRole=instance", "postgres")
 
     def write_service(self, name: str) -> str:
-        """As the operator names it."""
         return f"{name}-rw"
 
     def rbac(self) -> Rules:

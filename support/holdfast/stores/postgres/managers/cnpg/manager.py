@@ -1,4 +1,4 @@
-"""CloudNativePG, an operator: what it notes on the object that describes a database, and what its settings allow."""
+"""CloudNativePG, an operator: the status of its Cluster object, and what its settings allow."""
 
 from __future__ import annotations
 
@@ -24,44 +24,39 @@ _LEASE_S, _RETRY_S = 15, 2
 
 @dataclass(frozen=True, slots=True)
 class OperatorSettings(FailoverSettings):
-    """A silent leader is lost when its machine has asked it in vain, and when its lease has run out."""
+    """A silent primary is replaced when its readiness probe has failed and its lease has expired."""
 
     checks: float = 0.0  # seconds until it has been asked in vain
-    machine: float = 0.0  # seconds until Kubernetes calls a silent machine lost
-    delay: float = 0.0  # seconds for which the operator then waits for the leader
+    machine: float = 0.0  # seconds until Kubernetes marks a silent node NotReady
+    delay: float = 0.0  # seconds for which the operator then waits for the primary
 
     @property
     def lease(self) -> float:
-        """See FailoverSettings."""
         return self.ttl
 
     def takeover(self) -> RecoveryBudget:
-        """See FailoverSettings."""
         return self._after(("unanswered checks", self.checks))
 
     def restart(self) -> RecoveryBudget:
-        """Another member leads: that the former leader has ended is noticed at once."""
+        """Another member is promoted: the exit of the primary is noticed at once."""
         return self._after()
 
     def lost_node(self) -> RecoveryBudget:
-        """See FailoverSettings."""
         return self._after(("loss of a machine noticed", self.machine))
 
     def _after(self, *waits: tuple[str, float]) -> RecoveryBudget:
         return budgets.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
 
     def blame(self, limit: float) -> list[str]:
-        """See FailoverSettings."""
         cause = self.takeover().cause(limit)
         return FailoverSettings.blame(self, limit) if self.paused else [cause] if cause else []
 
     def lines(self) -> list[Figure]:
-        """See FailoverSettings."""
         return [("silence until a leader is lost", f"{self.checks:g} s"), *FailoverSettings.lines(self)]
 
 
 def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
-    """What the description of a database and its members tell of the failover: see Manager."""
+    """The failover settings, as in `Manager.settings`, from the Cluster object and its pods."""
     spec, notes = body["spec"], body["metadata"].get("annotations") or {}
     disabled, fenced = (str(notes.get(f"cnpg.io/{name}")) for name in ("reconciliationLoop", "fencedInstances"))
     checks = [one.get("readinessProbe") for pod in pods for one in pod["spec"]["containers"]]
@@ -95,45 +90,41 @@ class CloudNativePG:
         self._database, self._system = database, database.system
 
     def leader(self, address: Json) -> str:
-        """See Manager. While it changes the leader, both are named."""
+        """While it changes the primary, both are named."""
         del address
         status = self._described().get("status", {})
         named = dict.fromkeys([status.get("currentPrimary", ""), status.get("targetPrimary", "")])
         return ", then ".join(filter(None, named))
 
     def synchronous(self) -> str | None:
-        """See Manager."""
         return None
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
-        """See Manager. Copies follow the address for writes, whoever is behind it."""
+        """Replicas follow the write Service, whichever member is behind it."""
         del pod, within
         return None, ""
 
     def stopped(self) -> Collection[str]:
-        """See Manager. Such a member fails its readiness probe."""
+        """Such a member fails its readiness probe."""
         return ()
 
     def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
-        """See Manager. It is asked through the API server alone."""
+        """It is asked through the API server alone."""
 
     def settings(self) -> Mapping[str, Any]:
-        """See Manager."""
         told = settings_of(self._described(), self._system.parts.bodies(self._database.name))
         return {**told, "machine": control_plane.not_ready_after(self._system.cluster)}
 
     def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
-        """See Manager."""
         return timing_of(settings, clients)
 
     def history(self) -> list[list[Any]]:
-        """See Manager. It remembers the last change only."""
+        """It remembers the last change only."""
         status = self._described().get("status", {})
         when, leader = status.get("currentPrimaryTimestamp", ""), status.get("currentPrimary", "")
         return [[status.get("timelineID", 0) - 1, 0, "the operator has chosen another leader", when, leader]]
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """See Manager."""
         chosen = candidate or next((pod.name for pod in self._database.followers()), "")
         return CnpgSwitchover(self._system.namespace, self._database.entry.name, leader.name, chosen, awaited)
 

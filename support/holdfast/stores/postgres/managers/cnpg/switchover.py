@@ -16,7 +16,7 @@ from holdfast.kube.rbac import Permission
 
 @dataclass(slots=True)
 class CnpgSwitchover(NothingToRevert):
-    """A planned handover of the leader role that CloudNativePG is asked for, as its own command does it.
+    """A planned handover of the primary role that CloudNativePG is asked for, as its own command does it.
 
     Where it is not `awaited`, whether it comes about is for the promise to say.
     """
@@ -32,18 +32,16 @@ class CnpgSwitchover(NothingToRevert):
 
     @property
     def target(self) -> str:
-        """From whom, to whom."""
         return f"leader {self.leader} to {self.candidate}"
 
     def rights(self) -> Sequence[Permission]:
-        """Changing what the operator has noted."""
         return [
             Permission("get", "clusters", self.namespace),
             Permission("patch", "clusters", self.namespace, "status"),
         ]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The leader is who is said to be, and there is somebody to hand over to."""
+        """The primary is the expected one, and there is a candidate."""
         found = self._leader(cluster)
         if found != self.leader or not self.candidate:
             wish = f"{self.leader} cannot hand over to {self.candidate or 'nobody'}"
@@ -51,13 +49,12 @@ class CnpgSwitchover(NothingToRevert):
         return f"{found} leads"
 
     def inject(self, cluster: Cluster) -> None:
-        """Asks for the handover."""
         now = cluster.now().isoformat(timespec="microseconds")  # the operator wants them
         wish = {"targetPrimary": self.candidate, "targetPrimaryTimestamp": now}
         cluster.patch("clusters", self.database, {"status": wish}, self.namespace, subresource="status")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The candidate leads, if that is awaited."""
+        """The candidate is primary, if that is awaited."""
         if not self.awaited:
             return f"the operator was asked to replace {self.leader} by {self.candidate}"
 

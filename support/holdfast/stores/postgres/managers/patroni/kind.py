@@ -33,7 +33,7 @@ supervisor() {
 }
 """,
 )
-_LEADING = ("master", "primary")  # values of the label that tells a role
+_LEADING = ("master", "primary")  # values of the role label on the primary
 
 
 def _under_patroni(one: Workload, server: Json, record: Json) -> Found:
@@ -41,7 +41,7 @@ def _under_patroni(one: Workload, server: Json, record: Json) -> Found:
     role = _role(one)
     told = {"scope": "" if scope == one.name else scope, **role}
     label, leader = (told.get(key) or usual[key].default for key in ("role_label", "leader"))
-    # With Endpoints as its record Patroni itself says where the Service of its name leads, which then selects nobody.
+    # With Endpoints as its DCS, Patroni itself fills in the Service of its name, which then has no selector.
     writes = [
         service
         for service in one.around.all("services")
@@ -85,7 +85,7 @@ def _risks_of(size: int, settings: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _role(one: Workload) -> dict[str, str]:
-    """The label that tells the leader, as its pod carries it, or as a Service asks for it."""
+    """The role label and its value on the primary, from a pod's labels or a Service's selector."""
     known = [pod["metadata"].get("labels") or {} for pod in one.pods]
     known += [service["spec"]["selector"] for service in one.services]
     for labels in known:

@@ -1,4 +1,4 @@
-"""Patroni, which stands beside each member: its records in the cluster, and what its API tells."""
+"""Patroni, which runs in each member's pod: its DCS records in Kubernetes, and its REST API."""
 
 from __future__ import annotations
 
@@ -36,19 +36,17 @@ class Patroni:
         self._access = Access(database, entry.port, "patroni.port", _PLAIN, [database.entry.port])
 
     def leader(self, address: Json) -> str:
-        """See Manager. Often its record is on that very object, so that both change at the same moment."""
+        """Often its record is on that very object, so that both change at the same moment."""
         named = str((address["metadata"].get("annotations") or {}).get("leader", "")) or self._noted("", "leader")
         return named or next(iter(self._told_as(*_LEADING)), "")
 
     def synchronous(self) -> str | None:
-        """See Manager."""
         return self._noted("-sync", "sync_standby") or ",".join(self._told_as("sync_standby", "quorum_standby"))
 
     def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
-        """See Manager."""
         answer = self._ask(pod, "/cluster", within)
         foreign = answer.status < 500 and not (isinstance(answer.body, dict) and "members" in answer.body)
-        if answer.status and foreign and not self._access.proven:  # with 5xx Patroni tells of its own trouble
+        if answer.status and foreign and not self._access.proven:  # a 5xx is Patroni's own trouble
             seen = f"{pod.name} answers GET /cluster on port {self._entry.port} with {answer.status} and no members"
             remedy = (
                 f"Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`). {_PLAIN}"
@@ -58,30 +56,24 @@ class Patroni:
         return [str(one["name"]) for one in members if one.get("role") in _LEADING], answer.error
 
     def stopped(self) -> Collection[str]:
-        """See Manager."""
         members = self._told("/cluster").get("members", [])
         return [str(one["name"]) for one in members if one.get("state", "running") not in _RUNNING]
 
     def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
-        """See Manager."""
         self._access.judge(pods, errors, running=len(pods) >= self._database.entry.least)
 
     def settings(self) -> Mapping[str, Any]:
-        """See Manager."""
         settings: Mapping[str, Any] = json.loads(self._noted("-config", "config") or "{}") or self._told("/config")
         return settings
 
     def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
-        """See Manager."""
         return failover_settings(settings, clients)
 
     def history(self) -> list[list[Any]]:
-        """See Manager."""
         found: list[list[Any]] = json.loads(self._noted("-config", "history") or "[]") or self._told("/history")
         return found or []
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """See Manager."""
         kind = PatroniSwitchover if awaited else PatroniSwitchoverRequest
         return kind(self._database.place(leader), leader.name, candidate, self._entry.port)
 
@@ -97,18 +89,17 @@ class Patroni:
         return ""
 
     def _told(self, path: str) -> Any:
-        """What the first member that answers tells of itself and the others; an empty table when none does."""
+        """The JSON from the first member that answers; an empty mapping when none does."""
         answers = (self._ask(pod, path, _ASK_S) for pod in self._database.ready_pods())
         return next((answer.body for answer in answers if answer.status == 200 and answer.body), {})
 
     def _told_as(self, *roles: str) -> list[str]:
-        """Who has one of these roles, as the members tell it where nothing of them is noted in the cluster."""
+        """The members with one of these roles by the REST API, where the DCS is not Kubernetes."""
         if self._noted("-config", "config"):
             return []
         return [str(one["name"]) for one in self._told("/cluster").get("members", []) if one.get("role") in roles]
 
     def _ask(self, pod: Pod, path: str, within: float) -> Answer:
-        """One question to the Patroni of a member."""
         url = f"http://{pod.ip}:{self._entry.port}{path}"
         came = self._system.observer.ask_http(url, within=within)
         return Answer("GET", path, came.status or 0, came.text, came.headers or {}, came.duration, came.error or "")

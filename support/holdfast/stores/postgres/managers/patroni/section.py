@@ -15,18 +15,16 @@ class PatroniSection(ManagerSection):
     port: int = Field(8008, ge=0, le=65535)
     """the port of Patroni's API"""
     role_label: str = "role"
-    """the label that tells an instance's role"""
+    """the pod label that holds the role"""
     leader: str = "primary"
-    """the value of that label at the leader; Patroni before version 4 says master"""
+    """the value of that label at the primary; Patroni before version 4 says master"""
     follower: str = "replica"
     """the value of that label at the others"""
 
     @property
     def roles(self) -> tuple[str, str, str]:
-        """As the profile names them."""
         return self.role_label, self.leader, self.follower
 
     @property
     def api_port(self) -> int:
-        """Of its REST API."""
         return self.port

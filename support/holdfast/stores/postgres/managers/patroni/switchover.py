@@ -29,7 +29,7 @@ class _Refused(FaultFailed):
 
 @dataclass(slots=True)
 class PatroniSwitchover(ExecFault, NothingToRevert):
-    """A planned handover of the leader role, asked for in `place`, to `candidate` or to whom the supervisor chooses."""
+    """A switchover, requested in `place`, to `candidate` or to a member of Patroni's choice."""
 
     place: Place
     leader: str
@@ -41,11 +41,10 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
 
     @property
     def target(self) -> str:
-        """From whom, to whom."""
         return f"leader {self.leader}{' to ' + self.candidate if self.candidate else ''}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The leader is who is said to be."""
+        """The primary is the expected one."""
         found = self._leader(cluster)
         if found != self.leader:
             raise FaultFailed(f"{found or 'nobody'} leads, not {self.leader}")
@@ -57,10 +56,10 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
         _sh(cluster, self.place, _SWITCHOVER.format(port=self.port), json.dumps(wish))
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Another member leads."""
+        """Another member is primary."""
 
         def look(_: Deadline) -> str:
-            return self._leader(cluster) or self.leader  # nobody leads for a moment: not handed over yet
+            return self._leader(cluster) or self.leader  # no primary for a moment: not switched over yet
 
         wanted = equal_to(self.candidate) if self.candidate else not_(equal_to(self.leader))
         found = seen(look, wanted, within, "Another database member must lead")
@@ -86,7 +85,6 @@ class PatroniSwitchoverRequest(PatroniSwitchover):
             self.answer = str(refused)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The supervisor has answered."""
         del cluster, within
         return f"the supervisor of {self.leader} was asked: {self.answer}"
 
@@ -95,7 +93,7 @@ def _sh(cluster: Cluster, place: Place, script: str, argument: str) -> str:
     command = ["sh", "-c", script, "sh", argument]
     answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
     told = f"{place}: {' '.join((answer.stderr + answer.stdout).split())}"
-    # Who is not known is not refused: nothing was decided.
+    # A 401 is no refusal of the switchover: nothing was decided.
     if answer.code == _HTTP_ERROR and "error: 401" not in answer.stderr:
         raise _Refused(told)
     if answer.code:
