@@ -155,8 +155,6 @@ def _why(condition: Json) -> str:
 
 
 def sees_fresh_metrics(limit: float) -> ComplaintMatcher[AutoscalerView]:
-    """Matches when the HPA is active, sees CPU and memory, and no sample is older than `limit` seconds."""
-
     def complaints(view: AutoscalerView) -> list[str]:
         if not view.exists:
             return ["there is no HPA"]

@@ -68,7 +68,6 @@ class LoadPeak:
 
     @property
     def peak(self) -> int:
-        """The largest size that was desired."""
         return max((one.desired for one in self.samples), default=0)
 
 
@@ -341,8 +340,6 @@ def hold(world: World) -> Shrinking:
 
 
 def stays_small() -> ComplaintMatcher[Shrinking]:
-    """Matches when the replicas never fell below minReplicas and did not rise again after falling."""
-
     def complaints(seen: Shrinking) -> list[str]:
         story, smallest = seen.story, seen.story.system.profile.autoscaler.min
         if story.reached is None:

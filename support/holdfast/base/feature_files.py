@@ -61,7 +61,6 @@ class _Parser(Parser):  # type: ignore[misc]
         return [type(tag)(table("tags").get(tag, tag), tag.line) for tag in super().parse_tags(line)]
 
     def parse(self, text: str, filename: str) -> Any:
-        """The feature, if there is one."""
         feature = super().parse(text, filename)
         if self.state == State.MULTILINE_TEXT:
             raise Unreadable(Path(filename), self.multiline_start, f"{self.multiline_terminator} is never closed")

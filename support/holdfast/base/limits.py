@@ -24,7 +24,6 @@ class Limits:
     fault_effect: float = 60.0  # until an injected fault is seen to have taken effect
     rejoin: float = 120.0  # until a returned member streams again, after a rewind or clone
     journal: float = 30.0  # until the lines of a finished run are read back
-    clean_up: float = 30.0  # one clean-up action
 
     def scaled(self, factor: float) -> Limits:
         """The same table with every value multiplied, except the connection: its refusal has a promised time."""

@@ -74,5 +74,4 @@ def _run(text: str) -> str:
 
 
 def new_run() -> str:
-    """A name for a run."""
     return "".join(secrets.choice(sorted(_RUN_NAME)) for _ in range(_RUN_LETTERS))

@@ -60,7 +60,6 @@ class Deadline:
 
     @property
     def over(self) -> bool:
-        """Whether the moment has passed."""
         return self._clock.now() >= self.end
 
 

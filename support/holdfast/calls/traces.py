@@ -76,7 +76,6 @@ def find_spans(system: Installation, request: str, deadline: Deadline) -> list[S
 
 
 def show_each_service() -> ComplaintMatcher[Sequence[Span]]:
-    """Matches spans that hang together and show how long each service took that was called."""
     return without_complaints("one trace with every service that was called", lambda spans: list(_missing(spans)))
 
 

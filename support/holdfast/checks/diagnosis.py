@@ -10,7 +10,6 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import product
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
@@ -23,14 +22,12 @@ from holdfast.report.redaction import redact
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.services import unheard
 from holdfast.scenario.workloads import Pod, all_pods, are_complete
-from holdfast.stores.store import Store
+from holdfast.stores.store import LOOK_S, Store
 from holdfast.web.ingress import unserved_ingresses
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
 _METRICS = "v1beta1.metrics.k8s.io"
 _FIGURES_S = 60.0  # seconds until metrics of new pods are promised to be available
-_LOOK_S = 10.0  # seconds to query all database members
-_LINES = 10  # a cause that stands further down is one that a person still searches for
 _LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s
 _QUOTED = 200  # characters of an error: the logs themselves are attached
 # A PostgreSQL error or an exception; it ends with its line, also inside JSON.
@@ -62,7 +59,6 @@ def diagnose(system: Installation, area: str) -> Finding:
 
 
 def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding]:
-    """An observation of one area for `eventually`."""
     return lambda _: diagnose(system, area)
 
 
@@ -98,23 +94,6 @@ def logged_errors(system: Installation) -> list[str]:
                 if errors := _ERROR.findall(redact(log)):
                     found[name] = f"the {name} has logged {errors[-1][:_QUOTED]}"
     return list(found.values())
-
-
-def tells_how_it_is() -> ComplaintMatcher[Finding]:
-    """Matches a diagnosis that says something, and its causes within the first ten lines."""
-
-    def complaints(finding: Finding) -> list[str]:
-        if not [line for line in finding.seen if line.strip()]:
-            return [f"the diagnosis of the {finding.area} says nothing"]
-        first = "\n".join(finding.lines()[:_LINES])
-        return [f"not within the first {_LINES} lines: {cause}" for cause in finding.causes if cause not in first]
-
-    return without_complaints(f"how it is, and every cause within {_LINES} lines", complaints)
-
-
-def names_no_cause() -> ComplaintMatcher[Finding]:
-    """Matches when nothing is wrong; otherwise the causes are what the reader sees."""
-    return without_complaints("no cause of trouble", lambda finding: finding.causes)
 
 
 Look = tuple[Sequence[str], Sequence[str]]
@@ -164,7 +143,7 @@ def _database(system: Installation) -> Look:
     refused = system.refused_write()
     seen, causes = [f"a write by a customer: {refused or 'confirmed'}"], [refused] if refused else []
     for database in _databases(system):
-        view = database.leadership(Deadline(_LOOK_S))
+        view = database.leadership(Deadline(LOOK_S))
         seen.append(str(view))
         causes += [*view.disputes, *view.gaps]
     return seen, causes
@@ -237,9 +216,9 @@ def _network_policies(system: Installation) -> Look:
 def _isolated(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
     """Workloads with a Service but no allowed ingress, and workloads with no allowed egress."""
     for name, entry in system.profile.entries.items():
-        ways = {"Ingress": f"nobody may reach the {name}"} if entry.services else {}
+        ways = {"Ingress": f"no ingress is allowed to the {name}"} if entry.services else {}
         if name in system.profile.workloads and entry.reaches != []:
-            ways["Egress"] = f"the {name} may reach nobody"
+            ways["Egress"] = f"the {name} has no allowed egress"
         for pod, (way, told) in product(system.parts.pods(name), ways.items()):
             own = [one for one in policies if selects(one["spec"].get("podSelector", {}), pod.labels)]
             ruling = [one for one in own if way in one["spec"].get("policyTypes", ())]

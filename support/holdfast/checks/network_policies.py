@@ -71,13 +71,15 @@ class ConnectionAttempts(Answers):
     def trouble(self, limit: float) -> Sequence[str]:
         """Each target must answer in its own protocol. Raises Unknown when a connection could not be tried."""
         if not self.all:
-            return ["no way was tried"]
+            return ["no connection was tried"]
         found = [text for one in self.all if (text := _unreached(one, limit))]
         return found or _all_were_tried(self)
 
     def __str__(self) -> str:
         counts = {outcome: sum(one.tried.outcome is outcome for one in self.all) for outcome in Outcome}
-        return f"{len(self.all)} ways tried: " + ", ".join(f"{number} {outcome}" for outcome, number in counts.items())
+        return f"{len(self.all)} connections tried: " + ", ".join(
+            f"{number} {outcome}" for outcome, number in counts.items()
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -287,7 +289,7 @@ def _named(part: str, name: str, port: int, how: How = "http", path: str = "/") 
 def _all_were_tried(attempts: ConnectionAttempts) -> list[str]:
     invalid = [str(one) for one in attempts.all if one.tried.outcome is Outcome.INVALID]
     if invalid:
-        raise Unknown(f"some ways could not be tried, so nothing is known of them: {'; '.join(invalid)}")
+        raise Unknown(f"some connections could not be tried, so nothing is known of them: {'; '.join(invalid)}")
     return []
 
 
@@ -320,11 +322,11 @@ def are_closed() -> ComplaintMatcher[ConnectionAttempts]:
 
     def complaints(attempts: ConnectionAttempts) -> list[str]:
         if not attempts.all:
-            return ["no way was tried"]
+            return ["no connection was tried"]
         opened = [_opened(one) for one in attempts.all if one.tried.outcome is Outcome.ANSWERED]
         return opened or _all_were_tried(attempts)
 
-    return without_complaints("not one way open", complaints)
+    return without_complaints("not one connection open", complaints)
 
 
 def _opened(one: ConnectionAttempt) -> str:

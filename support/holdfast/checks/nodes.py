@@ -64,7 +64,6 @@ class LostNode(Incident):
         return {name: measure(run.journal, f"{THROUGH}-{name}", since) for name in self.entrances}
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """The worst verdict of all ingress nodes."""
         looks = {f"looks through {name}": one.judge(limit, _LOOKED) for name, one in self.looks().items()}
         return worst_of({self.traffic.leading: seen.judge(limit), **looks})
 
@@ -73,7 +72,7 @@ class LostNode(Incident):
         del seen, limit
         before = {name: self.instances.get(name, ()) for name in self.system.serving}
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
-        return [*(f"every instance was on the lost machine: {name}" for name in alone), *self.causes]
+        return [*(f"every instance was on the lost node: {name}" for name in alone), *self.causes]
 
     def figures(self, limit: float) -> Sequence[Figure]:
         """The downtime bounds of each ingress node."""
@@ -91,7 +90,7 @@ def node_to_lose(world: World) -> Node:
     wanted = _spread(world.installation)
     found = sorted(_nodes(world.installation, wanted), key=lambda one: len(one.lacking))
     if not found:
-        raise Unknown("there is no machine that may fail")
+        raise Unknown("there is no node that may fail")
     leader = world.installation.database.leading_pod()
     whole = [one for one in found if not one.lacking]
     free = [one for one in found if one.name != leader.node]
@@ -119,7 +118,7 @@ def _carry_website(world: World) -> None:
     leading_nodes = {one.leading_pod().node for one in databases if isinstance(one, Store)}
     found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading_nodes, len(one.lacking)))
     if not found:
-        raise Unknown("there is no machine that may fail")
+        raise Unknown("there is no node that may fail")
     world.things.put(_filled(world, found[0]))
 
 
@@ -195,7 +194,7 @@ class Rescheduling:
 
     def __str__(self) -> str:
         counts = [f"{one.name} {len(_elsewhere(one, self.node))}/{one.wanted}" for one in self.states]
-        return f"{', '.join(counts)}; waiting for the machine: {', '.join(self.waiting) or 'none'}"
+        return f"{', '.join(counts)}; waiting for the node: {', '.join(self.waiting) or 'none'}"
 
 
 def _elsewhere(state: PartState, node: str) -> list[Pod]:
@@ -211,7 +210,7 @@ def demand_moved(world: World) -> None:
     took = SYSTEM_CLOCK.now() - incident.at
     waiting = ", ".join(seen.waiting) or "none"
     carried = f"power of {incident.node} cut"
-    attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the machine", waiting, carried)])
+    attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the node", waiting, carried)])
 
 
 def _look(incident: LostNode) -> Rescheduling:
@@ -235,21 +234,19 @@ def _why_it_stays(body: Json) -> str:
 
 
 def are_elsewhere() -> ComplaintMatcher[Rescheduling]:
-    """Matches when every workload without volumes has all its pods on other nodes."""
-
     def complaints(seen: Rescheduling) -> list[str]:
         if not seen.states:
             return ["no part was found that could move"]
         counts = [(one, len(_elsewhere(one, seen.node))) for one in seen.states]
         found = [
-            f"{one.title} has {count} of {one.wanted} instances on other machines"
+            f"{one.title} has {count} of {one.wanted} instances on other nodes"
             for one, count in counts
             if count < one.wanted
         ]
-        staying = [f"instances stay assigned to the lost machine: {'; '.join(seen.staying)}"] if seen.staying else []
+        staying = [f"instances stay assigned to the lost node: {'; '.join(seen.staying)}"] if seen.staying else []
         return [*staying, *found] if found else []
 
-    return without_complaints("the full number of every movable part on other machines", complaints)
+    return without_complaints("the full number of every movable part on other nodes", complaints)
 
 
 def worst_of(judged: Mapping[str, Verdict]) -> Verdict:

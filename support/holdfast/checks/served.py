@@ -280,8 +280,6 @@ def waits(incident: Incident) -> Waits:
 
 
 def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:
-    """Matches when the median latency grew by `least` to `most` seconds."""
-
     def complaints(seen: Waits) -> list[str]:
         if seen.turned_away:
             return [seen.turned_away]
@@ -312,8 +310,6 @@ def refusals(incident: Incident) -> Refusals:
 
 
 def are_clear(limit: float) -> ComplaintMatcher[Refusals]:
-    """Matches when each was refused with 503 and a reason, in time."""
-
     def complaints(seen: Refusals) -> list[str]:
         answered = [one for one in seen.attempts if one.status]
         silent = [one for one in seen.attempts if not one.status]
@@ -374,7 +370,6 @@ class PodIdentities:
 
 
 def lives(incident: Incident, part: str) -> PodIdentities:
-    """Compares a workload's pods with those before the fault."""
     before, now = _before_and_now(incident, part)
     return PodIdentities(
         len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
@@ -387,8 +382,6 @@ def _before_and_now(incident: Incident, part: str) -> tuple[Sequence[Pod], dict[
 
 
 def are_the_same() -> ComplaintMatcher[PodIdentities]:
-    """Matches when no pod was restarted or replaced."""
-
     def complaints(seen: PodIdentities) -> list[str]:
         if not seen.number:
             raise Unknown("no instance was there before the fault")

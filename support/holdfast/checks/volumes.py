@@ -65,7 +65,7 @@ class Claim:
                 found.append(f"{lost}: {one.pod} has {self.name} at {', '.join(one.mounts) or 'no place'}")
             wrong = [folder for folder in one.folders if folder.mount not in one.mounts]
             found += [f"{lost}: {folder.folder} of {one.pod} lies on {folder.mount}" for folder in wrong]
-            found += [] if one.folders else [f"nobody knows where {one.pod} keeps its data"]
+            found += [] if one.folders else [f"it is unknown where {one.pod} keeps its data"]
         return found
 
     def _of_the_claim(self, body: Json) -> list[str]:
@@ -181,6 +181,6 @@ def hold_the_data() -> ComplaintMatcher[Claims]:
         bound = [str(claim.body["spec"].get("volumeName", "")) for claim in seen.claims if claim.body]
         twice = {name for name in bound if name and bound.count(name) > 1}
         found += [f"several claims are bound to {name}" for name in sorted(twice)]
-        return found + [f"claim {name} is mounted by nobody" for name in seen.unused]
+        return found + [f"claim {name} is mounted by no pod" for name in seen.unused]
 
     return without_complaints("every store on a bound volume of its own, of the agreed size, in use", complaints)

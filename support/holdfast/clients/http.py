@@ -123,7 +123,6 @@ def request_id(run: str) -> str:
 
 
 def trace_id(request: str) -> str:
-    """The trace ID, derived from the request ID."""
     return hashlib.sha256(request.encode()).hexdigest()[:32]
 
 

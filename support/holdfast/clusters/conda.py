@@ -53,7 +53,6 @@ class Environment:
         return sorted(record.stem for record in (self.prefix / "conda-meta").glob("*.json"))
 
     def version(self, package: str) -> str:
-        """The installed version of a package."""
         (record,) = (self.prefix / "conda-meta").glob(f"{package}-[0-9]*.json")
         return str(json.loads(record.read_text(encoding="utf-8"))["version"])
 

@@ -51,5 +51,4 @@ def of_kinds_of_its_own(documents: list[Object]) -> list[Object]:
 
 
 def outside_of_namespaces(documents: list[Object]) -> list[Object]:
-    """The cluster-scoped objects."""
     return [one for one in documents if one["kind"] != "Namespace" and "namespace" not in one["metadata"]]

@@ -14,7 +14,6 @@ def is_ours(metadata: Object, system: System) -> bool:
 
 
 def pods_of(workloads: Sequence[Object], pods: Sequence[Object]) -> list[str]:
-    """Names of the pods that these workloads select."""
     selectors = [one["spec"]["selector"]["matchLabels"].items() for one in workloads]
     labelled = [(pod["metadata"]["name"], pod["metadata"].get("labels", {}).items()) for pod in pods]
     return [name for name, labels in labelled if any(selector <= labels for selector in selectors)]

@@ -50,7 +50,6 @@ class Sabotage:
 
 
 def _set_by(sabotage: Sabotage) -> Iterator[tuple[str, ...]]:
-    """Every place that its steps set."""
     for step in sabotage.steps:
         match step:
             case {"patch": {"kind": kind, "name": name, "body": body}}:
@@ -176,7 +175,6 @@ class Saboteur:
                 raise ValueError(f"a sabotage has no such step: {step}")
 
     def _run(self, workload: str, container: str, command: str, stdin: str) -> None:
-        """Runs a command in one pod of a workload, with `stdin`."""
         where = ["-c", container, self.system.called(workload).lower()]
         bounded = ["timeout", f"{SCRIPT_S:.0f}", *command.split()]  # it would go on when kubectl has given up
         self._kubectl("exec", "-i", *where, "--", *bounded, stdin=stdin, within=SCRIPT_S + 10)

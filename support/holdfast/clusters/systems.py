@@ -65,7 +65,6 @@ class System:
         return replace(self, variants=variants)
 
     def _of_variants(self, file: str) -> list[Path]:
-        """The files of this name that its variants have."""
         found = [self.folder / "sabotages" / variant / file for variant in self.variants]
         return [path for path in found if path.exists()]
 
@@ -105,7 +104,6 @@ class System:
 
     @property
     def kustomization(self) -> Path:
-        """The folder of its manifests."""
         return self.folder / str(self.delivery["kustomization"])
 
     @contextmanager

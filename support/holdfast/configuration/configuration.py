@@ -131,7 +131,6 @@ def read_configuration(system: Installation) -> StoredConfiguration:
 
 
 def read_settings(system: Installation) -> Kept:
-    """The data of every ConfigMap in the namespace."""
     found = system.cluster.list("configmaps", system.namespace)
     return {body["metadata"]["name"]: {**body.get("data", {}), **body.get("binaryData", {})} for body in found}
 

@@ -33,7 +33,6 @@ class Instance:
         return [entry for one in self.spec.get("containers", []) for entry in one.get("env", [])]
 
     def secrets_used(self) -> set[tuple[str, str]]:
-        """The Secret keys that it references or mounts."""
         return {(one["name"], one["key"]) for one in references(self.spec).values()} | self._mounted()
 
     def _mounted(self) -> set[tuple[str, str]]:
@@ -132,8 +131,6 @@ def _secrets_of(one: Instance, secrets: Kept) -> Iterator[str]:
 
 
 def work_with_present_settings() -> ComplaintMatcher[InUse]:
-    """Matches when each pod runs with the current ConfigMap values, and every listed ConfigMap is used."""
-
     def complaints(seen: InUse) -> list[str]:
         used = {name for one in seen.instances for name in one.settings_used()}
         found = [f"no pod uses {name}" for name in seen.profile.configuration.settings if name not in used]

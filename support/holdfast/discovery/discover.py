@@ -108,7 +108,6 @@ def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]
 
 
 def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found]) -> Refusal:
-    """Why there is nothing to test."""
     name = around.name
     if found:
         told = "; ".join(f"{one.name} is {one.what}" for one in found)
@@ -150,7 +149,6 @@ def _entry(one: Found) -> Iterator[str]:
 
 
 def _line(key: str, value: Any, comment: str = "") -> str:
-    """A key with its value on one line."""
     return f"{_flow(key)}: {_flow(value)}" + (f"  # {' '.join(comment.split())}" if comment else "")
 
 

@@ -74,7 +74,6 @@ class Workload:
 
     @property
     def template(self) -> Json:
-        """The spec of its pod template."""
         spec: Json = self.body["spec"]["template"]["spec"]
         return spec
 
@@ -84,7 +83,6 @@ class Workload:
 
     @property
     def labels(self) -> Mapping[str, str]:
-        """The labels of its pod template."""
         found: Mapping[str, str] = self.body["spec"]["template"].get("metadata", {}).get("labels") or {}
         return found
 

@@ -78,6 +78,7 @@ class NothingToRevert:
 
     __slots__ = ()
     why = "nothing was lost"
+    seconds = 0.0
 
     def remedies(self) -> Sequence[Remedy]:
         return [ByItself(self.why)]

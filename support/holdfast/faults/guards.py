@@ -294,7 +294,6 @@ class Guards:
 
 
 def _hit(own: Mapping[str, Sequence[Json]], reach: Reach) -> dict[str, list[Json]]:
-    """The targeted pods, by workload."""
     found = {word: [pod for pod in pods if _is_hit(pod, reach)] for word, pods in own.items()}
     return {word: pods for word, pods in found.items() if pods}
 

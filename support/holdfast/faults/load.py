@@ -60,7 +60,6 @@ class Rush:
         self.load.remove()
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-
         def look(_: Deadline) -> int:
             return len(cluster.list("pods", NAMESPACE, f"job-name={self.load.name}"))
 

@@ -91,7 +91,6 @@ class NodeFault:
 
 
 def NodePowerOff(node_faults: NodeFaults, machine: str, seconds: float) -> NodeFault:  # noqa: N802 (reads as a kind)
-    """The node loses its power."""
     return NodeFault(node_faults, machine, seconds, "power-off")
 
 

@@ -28,7 +28,6 @@ class PodDeleted(NothingToRevert):
     pod: str
     by_force: bool = False
     kind: str = field(default="pod-deleted", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="the pod's controller makes another one", init=False)
     _uid: str = field(default="", init=False)
 
@@ -49,7 +48,6 @@ class PodDeleted(NothingToRevert):
         cluster.delete("pods", self.pod, self.namespace, grace=BY_FORCE if self.by_force else None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-
         def look(_: Deadline) -> bool:
             return _is_there(cluster, self.namespace, self.pod, self._uid)
 
@@ -74,7 +72,6 @@ class PodsEvicted(NothingToRevert):
     namespace: str
     pods: Sequence[str]
     kind: str = field(default="pods-evicted", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="the controllers of the pods make others", init=False)
     refused: dict[str, str] = field(default_factory=dict, init=False)
     delayed: set[str] = field(default_factory=set, init=False)

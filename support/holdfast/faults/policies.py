@@ -63,7 +63,6 @@ class PolicyPartition:
 
     @property
     def namespace(self) -> str:
-        """The namespace of both."""
         return self.places[0].namespace
 
     def rights(self) -> Sequence[Permission]:
@@ -111,7 +110,6 @@ class PolicyPartition:
                 cluster.patch(_KIND, policy.name, _replace(policy.before), self.namespace, how="json")
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-
         def look(_: Deadline) -> list[str]:
             return self._closed(cluster, try_all=True)
 

@@ -180,5 +180,4 @@ def output_of(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
 
 
 def execute(cluster: Cluster, place: Place, command: Sequence[str]) -> ExecResult:
-    """Runs a short command in the container."""
     return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)

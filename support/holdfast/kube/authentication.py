@@ -59,7 +59,6 @@ class SignIn:
 
     @property
     def remedy(self) -> str:
-        """The remedy for rejected credentials."""
         if "auth-provider" in self._access.user:  # its token is renewed by kubectl, which writes it down
             return f"Let kubectl renew them: kubectl --context {self._access.context} version"
         return "Sign in again or choose another context."

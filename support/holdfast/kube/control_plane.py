@@ -21,7 +21,6 @@ def metrics_resolution(cluster: Cluster, otherwise: float) -> float:
 
 
 def autoscaler_period(cluster: Cluster, otherwise: float) -> float:
-    """The HPA sync period in seconds."""
     found = _flag(_commands(cluster, "component=kube-controller-manager"), "horizontal-pod-autoscaler-sync-period")
     return span(found) if found else otherwise
 

@@ -53,12 +53,10 @@ def _owned(bodies: list[Json], kind: str, names: Collection[str]) -> list[Json]:
 
 
 def names_of_owners(body: Json, kind: str) -> set[str]:
-    """The objects of one kind that own this one."""
     return {str(owner["name"]) for owner in body["metadata"].get("ownerReferences", []) if owner["kind"] == kind}
 
 
 def is_finished(pod: Json) -> bool:
-    """Whether a pod has Succeeded or Failed."""
     return pod.get("status", {}).get("phase") in _FINISHED
 
 
@@ -70,7 +68,6 @@ def is_ready(body: Json) -> bool:
 
 
 def is_schedulable(machine: Json) -> bool:
-    """Whether a node is Ready and not cordoned."""
     return is_ready(machine) and not machine.get("spec", {}).get("unschedulable")
 
 
@@ -86,7 +83,6 @@ def claims_of(pod: Json) -> dict[str, str]:
 
 
 def mounts_only_ephemeral(pod: Json, container: str) -> bool:
-    """Whether a container mounts only ephemeral volumes."""
     fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
     lasting = {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
     own = (one for one in pod["spec"]["containers"] if one["name"] == container)

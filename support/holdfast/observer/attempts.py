@@ -93,7 +93,6 @@ class Journal:
 
     @property
     def ended(self) -> bool:
-        """Whether the run is over."""
         return bool(self.end_reason)
 
     @property
@@ -116,10 +115,6 @@ class Journal:
                 yield replace(attempt, outcome="info", end=max(self._last, attempt.start), error=_NO_LINE)
             else:
                 yield attempt
-
-    def lateness_p99(self, probe: str = "") -> float:
-        """Seconds by which the observer itself was late, 99th percentile; 0 without attempts."""
-        return lateness(self.attempts(probe)).p99
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,16 +144,14 @@ class Lateness:
 
     p99: float = 0.0
     worst: float = 0.0
-    worst_at: float = 0.0  # when the latest attempt was planned, on the agent's clock
 
 
 def lateness(attempts: Sequence[Attempt]) -> Lateness:
     """How late attempts began; nothing is late without attempts."""
     if not attempts:
         return Lateness()
-    late = sorted((attempt.start - attempt.planned, attempt.planned) for attempt in attempts)
-    p99 = late[min(len(late) - 1, int(len(late) * _PERCENTILE))][0]
-    return Lateness(p99, *late[-1])
+    late = sorted(attempt.start - attempt.planned for attempt in attempts)
+    return Lateness(late[min(len(late) - 1, int(len(late) * _PERCENTILE))], late[-1])
 
 
 @dataclass(frozen=True, slots=True)

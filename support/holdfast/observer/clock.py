@@ -16,7 +16,6 @@ class ClockReading:
     uncertainty: float
 
     def to_ours(self, theirs: float) -> float:
-        """A moment of their clock on ours."""
         return theirs - self.offset
 
     def joined(self, later: ClockReading) -> ClockReading:

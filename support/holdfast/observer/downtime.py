@@ -43,7 +43,6 @@ class Outage:
 
     @property
     def recovered(self) -> bool:
-        """Whether its end was seen."""
         return self.back < _NEVER
 
 

@@ -44,23 +44,9 @@ class HttpProbe:
     kept: bool = False  # whether connections are used again
 
     def spec(self) -> Spec:
-        return {
-            "kind": "http",
-            "name": self.name,
-            "rate": self.rate,
-            "within": self.within,
-            "urls": list(self.urls),
-            "headers": dict(self.headers),
-            "method": self.method,
-            "json": self.json,
-            "expect_status": list(self.expect_status),
-            "expect_fields": dict(self.expect_fields),
-            "expect_headers": dict(self.expect_headers),
-            "expect_words": self.expect_words,
-            "sending_s": self.sending_s,
-            "tls": dict(self.tls),
-            "kept": self.kept,
-        }
+        plain = {name: getattr(self, name) for name in self.__slots__}
+        maps = {name: dict(plain[name]) for name in ("headers", "expect_fields", "expect_headers", "tls")}
+        return {"kind": "http", **plain, **maps, "urls": list(self.urls), "expect_status": list(self.expect_status)}
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,6 +115,5 @@ class ProbePlan:
     uneven: bool = False  # whether the pauses between attempts vary at random, around the same mean
 
     def body(self, run: str) -> Spec:
-        """What the agent is sent."""
         probes = [probe.spec() for probe in self.probes]
         return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left), "uneven": self.uneven}

@@ -90,7 +90,6 @@ def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
 
 
 def budget(title: str, *terms: tuple[str, float]) -> RecoveryBudget:
-    """The sum of named waits, each in seconds."""
     addends = tuple(Term(name, float(seconds)) for name, seconds in terms)
     formula = " + ".join(f"{term.name} {term.seconds:g}" for term in addends)
     return RecoveryBudget(title, addends, formula, sum(term.seconds for term in addends))

@@ -109,11 +109,6 @@ class ProbeRun:
         """A moment of this run on the suite's own monotonic clock."""
         return self.clock.to_ours(moment)
 
-    @property
-    def lateness_p99(self) -> float:
-        """Seconds by which the observer itself was late, 99th percentile of what has been read."""
-        return self._journal.lateness_p99()
-
     def _wait(self, observe: Callable[[], Any], matcher: Any, within: float, reason: str) -> Any:
         # While its node is cut off the agent cannot be reached; it goes on, and is read when it can be.
         try:

@@ -29,7 +29,6 @@ class Verdict:
 
     @property
     def kept(self) -> bool:
-        """Whether the promise is known to be kept."""
         return self.kind == "kept"
 
     def __str__(self) -> str:
@@ -151,7 +150,6 @@ class Service:
     failed: int  # all that were not confirmed
     p50: float  # seconds, of the confirmed ones
     p95: float
-    slowest: float
     longest_gap: float  # seconds without any confirmation
     errors: Mapping[str, int]  # count by error message
     waited: Sequence[float] = ()  # seconds, of each confirmed one, the shortest first
@@ -167,7 +165,6 @@ def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
         failed=len(failed),
         p50=_percentile(lengths, 0.5),
         p95=_percentile(lengths, _PERCENTILE),
-        slowest=lengths[-1] if lengths else 0.0,
         longest_gap=longest_gap(inside, since, max((one.end for one in inside), default=until)).seconds,
         errors=dict(Counter(one.error for one in failed)),
         waited=lengths,

@@ -198,7 +198,6 @@ class Profile(_Stores):
 
     @property
     def title(self) -> str:
-        """What it is called in a sentence."""
         return " and ".join(self.promises)
 
     def lacking(self, need: str) -> str:

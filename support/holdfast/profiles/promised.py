@@ -38,7 +38,6 @@ def misfitting_limits(limits: Mapping[str, ChangedLimit]) -> Iterator[str]:
 
 
 def _form(sentence: str) -> str:
-    """A sentence without its amounts and plurals."""
     for kind, amount in _AMOUNTS.items():
         sentence = re.sub(rf"(?<![\w.]){amount}(?!\w)", kind, sentence)
     return re.sub(r"s\b", "", sentence)

@@ -52,7 +52,6 @@ class Plugged:
 
 
 def section_of(annotation: Any) -> type[BaseModel] | None:
-    """The section that an annotation is, or stands for."""
     if isinstance(annotation, type) and issubclass(annotation, Plugged):
         return annotation.section()
     return annotation if isinstance(annotation, type) and issubclass(annotation, BaseModel) else None

@@ -85,7 +85,6 @@ class Web(Section):
 
     @property
     def https_address(self) -> bool:
-        """Whether customers come by HTTPS."""
         return self.scheme == "https"
 
     @property

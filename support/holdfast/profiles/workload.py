@@ -125,7 +125,6 @@ class Workload(Section):
 
     @property
     def name(self) -> str:
-        """The name of the workload in the cluster."""
         return self.operated.name if self.operated else self.deployment or self.statefulset or self.daemonset
 
     @property

@@ -225,7 +225,6 @@ _DEMANDS: Mapping[str, _Demand] = {
 
 
 def demands() -> dict[str, str]:
-    """The known demands, for the vocabulary."""
     return {name: name for name in _DEMANDS}
 
 

@@ -89,8 +89,6 @@ def pod_usage_of(body: Json, now: datetime) -> PodUsage:
 
 
 def is_known(seconds: float) -> ComplaintMatcher[Usage]:
-    """Matches metrics above zero of exactly the running pods, none older than so many seconds."""
-
     def complaints(usage: Usage) -> list[str]:
         if usage.announced or usage.error:
             return [f"autoscaler has no metrics: metrics API not available ({usage.announced or usage.error})"]

@@ -39,7 +39,7 @@ def system_of(filename: str) -> str:
     return parts[-1] if parts else OUTSIDE
 
 
-def rule_of(scenario: Any) -> Any | None:
+def rule_of(scenario: Any) -> Any:
     """The rule around a scenario, also around the outline that made it; None outside of rules."""
     above = scenario.parent
     while above is not None and above.type != "rule":

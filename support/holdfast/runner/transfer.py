@@ -7,6 +7,8 @@ from typing import Any
 from behave.capture import Captured
 from behave.model_core import Status
 
+from holdfast.report.labels import rule_of
+
 Json = dict[str, Any]
 
 _TROUBLE = (Status.hook_error, Status.cleanup_error)
@@ -35,7 +37,7 @@ def unpack(feature: Any, scenario: Any, told: Json) -> None:
     for out, error, log in told["captured"]:
         scenario.captured.add_captured(Captured(out, error, log))
     for kind, known in told["around"].items():
-        container = feature if kind == "feature" else rule_around(scenario)
+        container = feature if kind == "feature" else rule_of(scenario)
         _restore(container, known)
         container.hook_failed = container.hook_failed or known["hook_failed"]
         container.set_status(Status.from_name(known["status"]))
@@ -47,14 +49,6 @@ def mark_lost(scenario: Any, words: str) -> None:
     scenario.error_message = words
     for step in scenario.all_steps:
         step.status = Status.untested
-
-
-def rule_around(scenario: Any) -> Any:
-    """The rule that holds a scenario, also one of an outline's row; None outside of rules."""
-    above = scenario.parent
-    while above is not None and above.type != "rule":
-        above = above.parent
-    return above
 
 
 def _in_trouble(container: Any) -> bool:

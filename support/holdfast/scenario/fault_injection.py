@@ -239,7 +239,7 @@ def after_a_loss(world: World) -> Injector:
 def node_faults(world: World) -> NodeFaults:
     """Raises Unknown where the cluster provider cannot make nodes fail."""
     if world.suite.platform.node_faults is None:
-        raise Unknown("this platform cannot make machines fail")
+        raise Unknown("this platform cannot make nodes fail")
     return world.suite.platform.node_faults
 
 

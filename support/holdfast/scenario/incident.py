@@ -189,7 +189,6 @@ class Incident:
     # What a kind of incident may add.
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """The verdict on the measured downtime."""
         return seen.judge(limit, self.traffic.needed)
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
@@ -273,7 +272,6 @@ class WorkloadIncident(Incident):
     """A fault in a workload, or in the calls to it, that involves no primary."""
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """What is unhealthy now."""
         del seen, limit
         return [*self.causes, *(text for one in self.system.workloads for text in one.problems(Deadline(_LOOK_S)))]
 
@@ -320,7 +318,6 @@ def end_failures(world: World) -> None:
 
 
 def wait_until(world: World, moment: float, reason: str) -> None:
-    """Waits for a moment on the suite's clock."""
     reached: ComplaintMatcher[float] = without_complaints(
         "that moment", lambda now: [] if now >= moment else [f"{moment - now:.0f} s to go"]
     )

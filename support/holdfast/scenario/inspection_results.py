@@ -45,10 +45,8 @@ class Agreement:
 
 
 def come_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
-    """Matches when there is no trouble with any answer."""
     return without_complaints(f"every answer within {limit:g} s", lambda trouble: trouble)
 
 
 def is_as_agreed() -> ComplaintMatcher[Agreement]:
-    """Matches when nothing is missing, different or too much."""
     return without_complaints("exactly what was agreed", lambda seen: seen.differences())

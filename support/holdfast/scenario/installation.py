@@ -90,7 +90,8 @@ class Installation:
         suite = world.suite
         self.cluster, self.profile, self.run = suite.cluster, about(suite.profile, world.subject), suite.run
         self.namespace, self._alone = suite.profile.cluster.namespace, bool(world.subject)
-        self._suite, self._observer, self._clean_up = suite, suite.observer, world.register
+        self._suite, self._observer = suite, suite.observer
+        self.clean_up: CleanUp = world.register
         self._opened: list[IngressClient] = []
         # Registered first, so that it runs last: other clean-ups may still need the client.
         world.register("close the way through the entrance", self._close)
@@ -173,11 +174,6 @@ class Installation:
         return self.exchanges[name](pod.ip, _ANSWER_S)
 
     @property
-    def clean_up(self) -> CleanUp:
-        """Where what a scenario makes is registered for its removal."""
-        return self._clean_up
-
-    @property
     def observer(self) -> Observer:
         """The observer inside the cluster, installed when it is first needed."""
         return self._observer()
@@ -189,7 +185,6 @@ class Installation:
 
     @cached_property
     def way(self) -> IngressClient:
-        """The client for the public Ingress."""
         entrance = self.profile.site
         way = IngressClient(entrance.scheme, self.entrance_addresses[0], entrance.host, self.run)
         self._opened.append(way)
@@ -237,12 +232,10 @@ class Installation:
 
     @property
     def database(self) -> Store:
-        """What features call the database."""
         return self.store(DATABASE)
 
     @property
     def cache(self) -> Store:
-        """What features call the cache."""
         return self.store(CACHE)
 
     @property
@@ -339,7 +332,6 @@ class InClusterClient:
         return _answer(call, came)
 
     def ask(self, call: Call, within: float = _ANSWER_S) -> Answer:
-        """The same of a call that was described before."""
         return self.send(call.method, call.path, call.body, call.headers, within)
 
     def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = _ANSWER_S) -> list[Answer]:
@@ -377,7 +369,7 @@ def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
     nodes = [body for body in cluster.list("nodes") if body["metadata"]["name"] in carrying]
     found = {body["metadata"]["name"]: _address(body) for body in sorted(nodes, key=_control_plane_first)}
     if not found:
-        raise Unknown(f'no machine has a ready entrance (namespace "{namespace}")')
+        raise Unknown(f'no node has a ready ingress controller (namespace "{namespace}")')
     return found
 
 

@@ -46,7 +46,6 @@ def _grown(system: Installation, before: Mapping[str, int]) -> list[str]:
 
 
 def is_full() -> ComplaintMatcher[SystemHealth]:
-    """Matches when every component is healthy."""
     return without_complaints("every component whole, with all its instances", lambda seen: seen.problems)
 
 

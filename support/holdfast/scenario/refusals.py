@@ -48,7 +48,6 @@ class Tried:
     consequence: str = ""  # what it means that it was done all the same
 
     def complaints(self, reason: Reason) -> list[str]:
-        """Why this is not the refusal that was promised."""
         if reason.fits(self.answer):
             return []
         call = f"{self.answer.method} {self.answer.path}"
@@ -128,8 +127,6 @@ def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
 
 
 def is_explained() -> ComplaintMatcher[Requests]:
-    """Matches refusals with a code for programs, a sentence for people, and the number by which support finds them."""
-
     def complaints(asked: Requests) -> list[str]:
         found = [f"{answer.path} was answered {text}" for answer in asked.answers for text in _unclear(answer)]
         return found if asked.answers else ["nobody asked"]
@@ -148,7 +145,6 @@ def _unclear(answer: Answer) -> Iterator[str]:
 
 
 def is_refused_because(reason: Reason) -> ComplaintMatcher[Forbidden]:
-    """Matches when everything that was tried was refused for exactly this reason."""
     return without_complaints(f"a refusal because {reason.text}", lambda tried: tried.complaints(reason))
 
 

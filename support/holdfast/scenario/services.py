@@ -90,7 +90,6 @@ class Addresses:
         return _arrivals(self._cluster.get("services", service, self._namespace), self._slices(service))
 
     def pods_behind(self, service: str) -> set[str]:
-        """The names of the pods to which a Service sends requests."""
         return set(_behind(self._slices(service)).values()) - {""}
 
     def in_front_of(self, part: str) -> list[str]:
@@ -165,8 +164,6 @@ def _serves(entry: Json) -> bool:
 
 
 def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
-    """Matches when every Service exists and its endpoints are exactly its workload's ready pods."""
-
     def complaints(addresses: Sequence[Address]) -> list[str]:
         if not addresses:
             return ["no address was looked at"]

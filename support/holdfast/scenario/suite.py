@@ -55,21 +55,16 @@ class Lazy(Generic[T]):
     def __init__(self, make: Callable[[], T]) -> None:
         self._make = make
         self._lock = threading.Lock()
-        self._made: T | None = None
+        self.made: T | None = None  # before its first use
         self._failed: Exception | None = None
-
-    @property
-    def made(self) -> T | None:
-        """The value, None before its first use."""
-        return self._made
 
     def __call__(self) -> T:
         with self._lock:
             if self._failed is not None:
                 raise self._failed
-            if self._made is None:
-                self._made = self._try()
-            return self._made
+            if self.made is None:
+                self.made = self._try()
+            return self.made
 
     def _try(self) -> T:
         try:

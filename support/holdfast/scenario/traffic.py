@@ -28,7 +28,7 @@ DENSE = "dense"  # extra traffic, only while a fault is in effect
 THROUGH = "through"  # prefix of the probes through each ingress node
 
 # Chart titles of holdfast's own probes; a system names its own.
-_TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its machine", CACHE: "copied cache writes"}
+_TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its node", CACHE: "copied cache writes"}
 
 # The phases of the traffic.
 NORMAL, _SINCE = "in normal operation", "while something was broken, changed or repaired"

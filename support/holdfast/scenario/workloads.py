@@ -104,7 +104,6 @@ class PartState:
 
     @property
     def living(self) -> list[Pod]:
-        """Pods that are not terminating."""
         return [pod for pod in self.pods if not pod.leaving]
 
     @property
@@ -148,7 +147,6 @@ class Parts:
         return [self._read(body) for body in self.bodies(word)]
 
     def ready_pods(self, word: str) -> list[Pod]:
-        """Ready and not terminating."""
         return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
 
     def state(self, word: str) -> PartState:
@@ -202,7 +200,6 @@ def _last_progress(workload: Json) -> datetime | None:
 
 
 def since_delivery(states: Sequence[PartState], now: datetime) -> float:
-    """Seconds since the last rollout of any workload."""
     changes = [state.changed for state in states if state.changed]
     return (now - max(changes)).total_seconds() if changes else float("inf")
 
@@ -285,7 +282,6 @@ class Workload:
         return "" if came.status == 200 else f"answers {came.status or came.error}"
 
     def place(self, pod: Pod) -> Place:
-        """The pod's main container."""
         return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
 
     def lost(self, pod: Pod, loss: str = "deleted gently") -> Fault:
@@ -307,5 +303,4 @@ class Workload:
 
 
 def all_pods(system: Installation) -> list[Pod]:
-    """The pods of everything that the profile names."""
     return [pod for name in system.profile.entries for pod in system.parts.pods(name)]

@@ -47,7 +47,6 @@ class Failover(Incident):
 
     @property
     def term(self) -> int:
-        """The primary's term or timeline before the fault."""
         return int(self.before.term)
 
     def budget(self, event: Event) -> RecoveryBudget:
@@ -60,12 +59,10 @@ class Failover(Incident):
         return [*self.causes] or ([cause] if cause else [])
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """The settings, and what is wrong with the store now."""
         del seen
         return [*self.blame(limit), *self.store.unsettled(Deadline(LOOK_S))]
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """The primary before and after."""
         del limit
         leader, term = self.led_after()
         return [("led before", f"{self.leader.name} in term {self.term}"), ("led after", f"{leader} in term {term}")]

@@ -79,7 +79,6 @@ def fill_volume(world: World, noun: str, seconds: float) -> Failover:
 
 
 def cut_power(world: World, noun: str) -> Failover:
-    """The primary's node loses its power."""
     incident = begin(world, noun)
     return _lose_node(incident, NodePowerOff(node_faults(world), incident.leader.node, _NODE_BACK_S))
 
@@ -127,7 +126,7 @@ def await_successor(incident: Failover) -> str:
         return [one.answered_by for one in incident.taken_over() if one.answered_by != former]
 
     def complaints(names: Sequence[str]) -> list[str]:
-        return [] if names else [*incident.blame(_TAKEOVER_S), f"nobody took over from {former}"]
+        return [] if names else [*incident.blame(_TAKEOVER_S), f"no member took over from {former}"]
 
     def pause(deadline: Deadline) -> None:
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))

@@ -10,9 +10,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.world import World
-from holdfast.stores.store import Leadership, Store
+from holdfast.stores.store import LOOK_S, Leadership, Store
 
-_LOOK_S = 10.0  # seconds to query all members
 _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
 
 
@@ -24,7 +23,6 @@ class Leader:
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
-    """Matches when all sources name the same primary, and only that member acts as one."""
     return without_complaints("one leader that everybody names", lambda seen: seen.disputes)
 
 
@@ -41,17 +39,14 @@ def demand_one_leader(world: World, store: Store) -> None:
 
 
 def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
-    """Matches when there are `number` replicas, each follows the primary, and none lags."""
-
     def complaints(seen: Leadership) -> list[str]:
-        return [*([] if seen.copies == number else [f"{seen.copies} copies instead of {number}"]), *seen.gaps]
+        return [*([] if seen.copies == number else [f"{seen.copies} replicas instead of {number}"]), *seen.gaps]
 
-    return without_complaints(f"{number} copies that follow the leader", complaints)
+    return without_complaints(f"{number} replicas that follow the leader", complaints)
 
 
 def all_follow() -> ComplaintMatcher[Sequence[str]]:
-    """Matches when every other member is a healthy replica of the primary."""
-    return without_complaints("every other server a copy of the leader", lambda unsettled: unsettled)
+    return without_complaints("every other server a replica of the leader", lambda unsettled: unsettled)
 
 
 def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
@@ -69,7 +64,7 @@ def refuse_loss(world: World, store: Store, more: Callable[[], Sequence[str]] = 
     """Raises Refusal when confirmed data could go with the primary, or for `more` reasons, unless that is allowed."""
     if world.installation.profile.allow.data_loss:
         return
-    if risks := [*more(), *store.risks(Deadline(_LOOK_S))]:
+    if risks := [*more(), *store.risks(Deadline(LOOK_S))]:
         raise Refusal(
             f"Confirmed data could be lost with the leader of the {store.name}: {'; '.join(risks)}.",
             f"{nothing_stopped(world).capitalize()}. "

@@ -33,7 +33,6 @@ def look(world: World, role: str) -> SplitBrainSigns:
 
 
 def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
-    """Matches when nothing speaks for a second holder."""
     return without_complaints("one at a time", lambda seen: seen.doubled)
 
 

@@ -26,7 +26,6 @@ class Switchover(NothingToRevert):
     ask: Callable[[], None]
     awaited: bool
     kind: str = field(default="database-switchover", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="every member may lead", init=False)
 
     @property

@@ -168,7 +168,6 @@ def name_nobody(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
 
 
 def have_the_agreed_fields(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
-    """Matches logs of the system's own services of which every line parses and has the agreed fields."""
     agreed, version, services = day.format, day.version, day.services
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:

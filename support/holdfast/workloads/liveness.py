@@ -88,7 +88,6 @@ def demand_revival(world: World, hung: HungProcess, limit: float) -> None:
 
 
 def restarts_of(system: Installation, part: str, pod: Pod) -> ContainerState:
-    """The state and restart count of a pod's main container."""
     return container_state(system.cluster, _place(system, part, pod))
 
 

@@ -90,7 +90,6 @@ def _of_workload(system: Installation, state: PartState) -> Iterator[ContainerRe
 
 
 def read_container(part: str, metadata: Json, entry: Json) -> ContainerRestarts:
-    """Parses one container status."""
     waiting = str(entry.get("state", {}).get("waiting", {}).get("reason", ""))
     last = _end(entry.get("lastState", {})) or _end(entry.get("state", {}))
     number = int(entry.get("restartCount", 0))
@@ -106,8 +105,6 @@ def _end(state: Json) -> End | None:
 
 
 def have_not_failed() -> ComplaintMatcher[Lives]:
-    """Matches when no container is stuck waiting, or has crashed since the rollout outside an injected fault."""
-
     def complaints(seen: Lives) -> list[str]:
         return [*_stuck(seen), *(text for one in seen.lives for text in _crashes(one, seen))]
 

@@ -65,7 +65,6 @@ class Rollout:
 
     @property
     def reason(self) -> str:
-        """The reason of the Deployment's Progressing condition."""
         conditions = self.body.get("status", {}).get("conditions", [])
         return next((str(one.get("reason", "")) for one in conditions if one["type"] == "Progressing"), "")
 
@@ -195,8 +194,6 @@ def versions(world: World) -> Versions:
 
 
 def all_report(version: str) -> ComplaintMatcher[Versions]:
-    """Matches when the desired number of pods reports this version and no old pod serves."""
-
     def complaints(seen: Versions) -> list[str]:
         found = [f"{name} reports {told}" for name, told in seen.told.items() if told != version]
         found += [f"{len(seen.told)} of {seen.desired} pods"] if len(seen.told) < seen.desired else []

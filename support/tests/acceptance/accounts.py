@@ -17,7 +17,7 @@ from hamcrest.core.matcher import Matcher
 from holdfast.base.paths import state_dir
 from holdfast.base.waiting import eventually
 from holdfast.clusters import kubectl
-from holdfast.clusters.embedded.layout import Folders
+from holdfast.clusters.embedded.layout import Folders, Node
 from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
@@ -119,7 +119,8 @@ class Audit:
 
     def _lines(self) -> list[Json]:
         """Oldest first, whole lines only: the last one may just be in the making."""
-        whole, _, _ = Folders.of_user().audit_log.read_text(encoding="utf-8").rpartition("\n")
+        audit_log = Folders.of_user().node(Node(1)) / "log" / "kubernetes" / "audit.log"  # see node/audit.yaml
+        whole, _, _ = audit_log.read_text(encoding="utf-8").rpartition("\n")
         found = (json.loads(line) for line in whole.splitlines() if self.user in line)
         return [one for one in found if one["user"]["username"] == self.user]
 

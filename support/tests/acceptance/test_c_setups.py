@@ -18,7 +18,7 @@ from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
 
 TAGS = {"patroni": "@smoke or @PG-110", "sentinel": "@smoke or @RD-105 or @RD-107"}
-ASYNCHRONOUS = "copies are asynchronous"
+ASYNCHRONOUS = "replicas are asynchronous"
 Outside = Callable[[str], tuple[Ran, Verdict]]
 
 

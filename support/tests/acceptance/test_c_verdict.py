@@ -13,6 +13,7 @@ from holdfast.base.waiting import mismatch
 from holdfast.checks import diagnosis
 from holdfast.runner import lifecycle
 from holdfast.scenario.world import World
+from support.tests import diagnoses
 from support.tests.running import own_run
 
 pytestmark = pytest.mark.acceptance
@@ -39,6 +40,6 @@ def test_a_diagnosis_says_how_it_is_in_ten_lines_and_names_no_cause_on_a_healthy
     world: World, area: str
 ) -> None:
     finding = diagnosis.diagnose(world.installation, area)
-    assert mismatch(diagnosis.tells_how_it_is(), finding) == ""
+    assert mismatch(diagnoses.tells_how_it_is(), finding) == ""
     look = diagnosis.observer_of(world.installation, area)  # what has just been delivered has a moment to settle
-    world.eventually(look, diagnosis.names_no_cause(), world.suite.limits.at_rest, f"The {area} is in trouble")
+    world.eventually(look, diagnoses.names_no_cause(), world.suite.limits.at_rest, f"The {area} is in trouble")

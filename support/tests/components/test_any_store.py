@@ -97,7 +97,7 @@ def test_an_address_for_writes_that_leads_to_a_copy_is_named(world: World) -> No
     addresses = [{"ip": f"10.0.0.{number}"} for number in range(3)]
     world.installation.cluster.records("", {"leader": NAMES[0]}, [{"addresses": addresses}])  # type: ignore[attr-defined]
     (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
-    assert told == "the address for writes leads to a copy, too: orders-db-1, orders-db-2"
+    assert told == "the address for writes leads to a replica, too: orders-db-1, orders-db-2"
 
 
 # ---------------------------------------------------------------- nothing is stopped whose loss costs data
@@ -110,7 +110,7 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     database = world.the(PostgresStore)
     assert database.problems(Deadline(1)) == []
     with pytest.raises(
-        Refusal, match=r"(?s)lost with the leader of the orders: copies are asynchronous.*data_loss"
+        Refusal, match=r"(?s)lost with the leader of the orders: replicas are asynchronous.*data_loss"
     ) as told:
         leaders.refuse_loss(world, database)
     assert told.value.exit_code == ExitCode.UNSAFE_TARGET
@@ -235,7 +235,7 @@ def test_a_server_that_nothing_in_its_container_can_stop_lets_everybody_wait() -
     assert isinstance(fault, ClientsPaused)
     fault.inject(cluster.as_cluster())
     assert told == [["CLIENT", "PAUSE", "20000", "ALL"]]
-    assert fault.verify_injected(cluster.as_cluster(), 1) == "1 servers let everybody wait"
+    assert fault.verify_injected(cluster.as_cluster(), 1) == "1 servers are paused"
     assert fault.verify_reverted(cluster.as_cluster(), 1) == "every server answers again"
     with pytest.raises(FaultFailed, match="still answers"):
         fault.verify_injected(cluster.as_cluster(), 1)
@@ -288,7 +288,7 @@ def test_the_copy_that_writes_wait_for_is_the_first(
 
 def test_a_failover_that_is_paused_is_blamed_whatever_its_lease() -> None:
     settings = failover_settings({"ttl": 20, "loop_wait": 2, "pause": True}, Clients())
-    assert settings.blame(30) == ["nobody may take over: the failover is paused"]
+    assert settings.blame(30) == ["no member may take over: the failover is paused"]
 
 
 def test_one_of_several_instances_is_stopped_unless_its_data_would_go_with_it() -> None:
@@ -346,4 +346,4 @@ def test_a_leader_may_come_back_on_its_timeline_but_nobody_beside_it(members: li
 
 def test_a_sentinel_that_waits_for_lost_followers_is_named() -> None:
     stuck = watched(followers=5, reconfiguring=True)
-    assert "remembers followers that are gone" in mismatch(agrees_on_one_master(2, 3), stuck)
+    assert "remembers replicas that are gone" in mismatch(agrees_on_one_master(2, 3), stuck)

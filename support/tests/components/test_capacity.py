@@ -245,8 +245,8 @@ CASES: dict[str, Callable[[], Case]] = {
     "parts elsewhere": lambda: Case(
         nodes.are_elsewhere(),
         MOVED,
-        (replace(MOVED, states=[AWAY]), "application django has 1 of 2 instances on other machines"),
-        (replace(MOVED, states=[AWAY], staying=["b tolerates"]), "stay assigned to the lost machine: b tolerates"),
+        (replace(MOVED, states=[AWAY]), "application django has 1 of 2 instances on other nodes"),
+        (replace(MOVED, states=[AWAY], staying=["b tolerates"]), "stay assigned to the lost node: b tolerates"),
         (replace(MOVED, states=[]), "no part was found"),
     ),
 }

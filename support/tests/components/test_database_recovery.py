@@ -64,7 +64,7 @@ CASES: dict[str, Callable[[], Case]] = {
     "synchrony": lambda: Case(
         rejoin.is_taken_over(),
         SYNCHRONY,
-        (replace(SYNCHRONY, record="db-1"), "db-2 is not the synchronous follower: synchronous by record db-1"),
+        (replace(SYNCHRONY, record="db-1"), "db-2 is not the synchronous replica: synchronous by record db-1"),
         (replace(SYNCHRONY, leader_says=""), "by the leader nobody"),
     ),
     "return": lambda: Case(
@@ -73,7 +73,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(RETURN, former="db-9"), "db-9 is not there"),
         (replace(RETURN, view=with_member(1, label="")), "db-1 has the role of nobody instead of replica"),
         (replace(RETURN, rows={"db-0": 0, "db-1": 10}), "rows of its own are still on db-1: 10"),
-        (replace(RETURN, rows={"db-0": None}), "nobody knows what db-0 has stored"),
+        (replace(RETURN, rows={"db-0": None}), "it is unknown what db-0 has stored"),
         (
             replace(RETURN, view=with_member(1, receiver=""), rows={"db-1": 10}),
             "former leader cannot rejoin: timelines diverged (db-1 on 4, the leader on 4)",
@@ -188,11 +188,11 @@ def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
     story = PostgresFailover(*cast("tuple[Any, Any, Any, Any]", (None,) * 4), settings)
     story.bar = budgets.planned_handover()
     assert story.blame(5) == []
-    story.bar, story.causes = budgets.lost_follower(float("inf"), 2), ["a silent follower is never dropped"]
-    assert story.blame(10) == ["a silent follower is never dropped"]
+    story.bar, story.causes = budgets.lost_follower(float("inf"), 2), ["a silent replica is never dropped"]
+    assert story.blame(10) == ["a silent replica is never dropped"]
     story.bar, story.causes = budgets.lost_follower(30, 2), []
     assert "wal_sender_timeout 30 s" in story.blame(10)[0]
-    story.causes = ["a silent follower is never dropped"]
+    story.causes = ["a silent replica is never dropped"]
     story.bar = settings.takeover()
     assert "lease of 20 s" in story.blame(5)[1]
 
@@ -269,6 +269,6 @@ def test_instances_that_confirm_again_are_overloaded_and_do_not_cling(
 
 def test_a_synchronous_copy_on_the_machine_of_the_leader_is_lost_with_it() -> None:
     copy = DATABASE.members[1].pod
-    assert DATABASE.lost_with(copy.node) == ["every copy that may take over was on the leader's machine: db-1"]
+    assert DATABASE.lost_with(copy.node) == ["every replica that may take over was on the leader's node: db-1"]
     assert with_member(1, pod=replace(copy, node="another")).lost_with(copy.node) == []
     assert replace(DATABASE, replication=[]).lost_with(copy.node) == []  # without such copies each one may

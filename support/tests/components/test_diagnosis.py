@@ -22,6 +22,7 @@ from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from support.tests import diagnoses
 from support.tests.fakes.shop_profile import SHOP
 
 NS = "jewelry-shop"
@@ -111,8 +112,8 @@ def shop(
 @pytest.mark.parametrize("area", ["growth", "failover", "fences"])
 def test_a_platform_that_is_well_has_no_cause(area: str) -> None:
     finding = diagnosis.diagnose(shop(), area)
-    assert diagnosis.names_no_cause().matches(finding)
-    assert diagnosis.tells_how_it_is().matches(finding)
+    assert diagnoses.names_no_cause().matches(finding)
+    assert diagnoses.tells_how_it_is().matches(finding)
 
 
 def test_a_long_lease_is_not_called_the_cause_of_whatever_is_red() -> None:
@@ -147,13 +148,13 @@ FOR_DATABASES = {"metadata": {"name": "databases"}, "spec": {"podSelector": {"ma
 )
 def test_the_cause_is_named_first(area: str, changes: dict[str, Any], cause: str) -> None:
     finding = diagnosis.diagnose(shop(**changes), area)
-    assert cause in mismatch(diagnosis.names_no_cause(), finding)
+    assert cause in mismatch(diagnoses.names_no_cause(), finding)
     assert cause in finding.lines()[0]
     assert cause in "\n".join(diagnosis.known_causes(shop(**changes)))
 
 
 @pytest.mark.parametrize(
-    ("way", "told"), [("Ingress", "nobody may reach the front"), ("Egress", "the front may reach nobody")]
+    ("way", "told"), [("Ingress", "no ingress is allowed to the front"), ("Egress", "the front has no allowed egress")]
 )
 def test_a_policy_that_shuts_a_part_off_is_named(way: str, told: str) -> None:
     deny = {"metadata": {"name": "deny"}, "spec": {"podSelector": {}, "policyTypes": [way]}}
@@ -230,15 +231,15 @@ def test_settings_that_cannot_be_read_are_unknown_and_never_fine() -> None:
 
 
 def test_a_diagnosis_that_says_nothing_or_too_late_does_not_match() -> None:
-    assert "says nothing" in mismatch(diagnosis.tells_how_it_is(), Finding("parts", [" "]))
+    assert "says nothing" in mismatch(diagnoses.tells_how_it_is(), Finding("parts", [" "]))
     late = Finding("parts", ["x"], [f"cause {number}" for number in range(12)])
-    assert "not within the first 10 lines: cause 11" in mismatch(diagnosis.tells_how_it_is(), late)
+    assert "not within the first 10 lines: cause 11" in mismatch(diagnoses.tells_how_it_is(), late)
 
 
 def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
     system = shop(settings={"pause": True})
     cast(Any, system.cluster).get = lambda *_: (_ for _ in ()).throw(error_for(500, "x", "y"))
-    assert "nobody may take over: the failover is paused" in diagnosis.known_causes(system)
+    assert "no member may take over: the failover is paused" in diagnosis.known_causes(system)
 
 
 def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:

@@ -13,13 +13,13 @@ from holdfast.calls.proxy import CallProxy
 from holdfast.checks import served
 from holdfast.checks.diagnosis import faults_of_others
 from holdfast.clients.sql import place_of
-from holdfast.configuration import overrides
 from holdfast.faults.base import Injection
 from holdfast.faults.intents import Intent
 from holdfast.faults.processes import Place
 from holdfast.faults.releases import Released
 from holdfast.stores.postgres import tables
 from holdfast.web.endurance import MEMORY, Endurance, needs_no_more
+from holdfast_examples.common.binding import overrides
 from support.tests.controls.control import fake
 from support.tests.controls.customers import FAULT, attempts, customers
 

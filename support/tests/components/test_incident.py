@@ -40,7 +40,7 @@ def seen_by(incident: Any) -> Any:
     """The incident in a world of its own, whose Redis is not whole."""
     system = MagicMock()
     system.cache.view.return_value = CACHE
-    system.cache.unsettled.return_value = ["redis-0 has 0 online followers instead of 2"]
+    system.cache.unsettled.return_value = ["redis-0 has 0 online replicas instead of 2"]
     incident.world = fake(installation=system, suite=fake(limits=Limits()))
     return incident
 
@@ -92,7 +92,7 @@ def test_a_master_that_stays_away_is_explained_by_its_redis() -> None:
     lost = seen_by(happened(MasterFailover(NO_WORLD, customers(attempts(SALES, 44.0)), POD, CACHE)))
     judged = lost.judge(30)
     assert judged.verdict.kind == "broken"
-    assert judged.causes[0] == "redis-0 has 0 online followers instead of 2"
+    assert judged.causes[0] == "redis-0 has 0 online replicas instead of 2"
 
 
 def test_the_list_of_sales_is_read_when_the_application_is_back() -> None:

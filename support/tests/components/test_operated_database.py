@@ -130,7 +130,7 @@ def test_an_operator_that_may_not_act_is_named(world: World, note: dict[str, str
     cluster.objects["clusters", SPACE, "orders"]["metadata"]["annotations"] = note
     database = world.the(PostgresStore)
     assert database.manager.timing(database.settings(), Clients()).blame(30) == [
-        "nobody may take over: the failover is paused"
+        "no member may take over: the failover is paused"
     ]
 
 

@@ -225,7 +225,7 @@ LOST = "database data is not on a persistent volume"
             {"users": [replace(USER, folders=[volumes.DataFolder("/tmp/pg", "/")])]},
             f"{LOST}: /tmp/pg of db-0 lies on /",
         ),
-        ({"users": [replace(USER, folders=[])]}, "nobody knows where db-0 keeps its data"),
+        ({"users": [replace(USER, folders=[])]}, "it is unknown where db-0 keeps its data"),
     ],
 )
 def test_data_that_would_not_survive_is_named(change: dict[str, Any], words: str) -> None:
@@ -238,7 +238,7 @@ def test_shared_unused_and_missing_volumes_are_named() -> None:
     matcher = volumes.hold_the_data()
     twice = volumes.Claims([CLAIM, replace(CLAIM, name="pgdata-db-1")], ["old"])
     assert "several claims are bound to pv-1" in mismatch(matcher, twice)
-    assert "claim old is mounted by nobody" in mismatch(matcher, twice)
+    assert "claim old is mounted by no pod" in mismatch(matcher, twice)
     assert "no volume was agreed for the cache" in mismatch(matcher, volumes.Claims([CLAIM], [], ["cache"]))
 
 

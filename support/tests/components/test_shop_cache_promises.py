@@ -138,7 +138,7 @@ def test_a_second_master_is_named() -> None:
     two = [*SAMPLES[:10], sample(2.0, "master"), *SAMPLES[11:]]
     text = mismatch(roles.never_two_masters(), replace(RESTARTED, samples=two))
     assert "restarted first server came up as second master" in text
-    assert "redis-0 and redis-1 were master at once in 1 of 50 looks, from 2.0 s on" in text
+    assert "redis-0 and redis-1 were master at once in 1 of 50 samples, from 2.0 s on" in text
 
 
 @pytest.mark.parametrize(
@@ -185,13 +185,13 @@ def test_refused_writes_are_accepted() -> None:
 def test_accepted_writes_without_a_copy_are_named_with_the_setting() -> None:
     seen = replace(REFUSALS, tried=[*REFUSED, write(9.0, "uncopied")])
     text = mismatch(failover.refuses_uncopied(), seen)
-    assert "cache accepts writes that no follower has: 1 of 81" in text
+    assert "cache accepts writes that no replica has: 1 of 81" in text
     assert "min-replicas-max-lag 60" in text
     assert "2 refused writes are stored" in mismatch(
         failover.refuses_uncopied(), replace(REFUSALS, stored=replace(STORED, phantom=["a", "b"]))
     )
     assert "no write was confirmed" in mismatch(failover.accepts_again(2), replace(REFUSALS, back=None))
-    assert "1.2 s after the followers were back" in mismatch(failover.accepts_again(1), REFUSALS)
+    assert "1.2 s after the replicas were back" in mismatch(failover.accepts_again(1), REFUSALS)
 
 
 @pytest.mark.parametrize("tried", [REFUSED[:10], [*REFUSED, write(9.0, "info", "time is over")], []])

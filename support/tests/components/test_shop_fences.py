@@ -88,7 +88,7 @@ OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
 @pytest.mark.parametrize(
     ("attempts", "words"),
     [
-        ([], "no way was tried"),
+        ([], "no connection was tried"),
         (
             [attempt(SILENT, "no answer in time")],
             "the application cannot reach the cache: django-a -> redis-0:6379: no",
@@ -110,7 +110,7 @@ def test_ways_that_are_needed(attempts: Sequence[network_policies.ConnectionAtte
 @pytest.mark.parametrize(
     ("attempts", "words"),
     [
-        ([], "no way was tried"),
+        ([], "no connection was tried"),
         (
             [attempt(OK, caller=OUTSIDER)],
             "the cache can be reached from outside the namespace by a probe pod: stranger-1",

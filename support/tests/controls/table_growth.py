@@ -61,7 +61,6 @@ def story(
         marks={"before": 0.0},
         rates={LOOKS: 10.0},
         attempts=lambda _: found,
-        lateness_p99=lambda _: 0.0,
         interrupted=False,
         end_reason="over",
     )

@@ -54,7 +54,7 @@ ON_THE_LOST_ONE = replace(STATE, pods=[replace(POD, node="n9")])
 
 # ---------------------------------------------------------------- full strength
 
-WHOLE, HALF = SystemHealth([]), SystemHealth(["redis-0 has 0 online followers instead of 2"])
+WHOLE, HALF = SystemHealth([]), SystemHealth(["redis-0 has 0 online replicas instead of 2"])
 AS_BEFORE: dict[str, Any] = {"fault_injection.arrangement": {}}
 PAUSED = {"deployments django": {"spec.paused": True}}
 

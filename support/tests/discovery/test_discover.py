@@ -75,7 +75,7 @@ def test_in_the_middle_of_a_failover_nobody_knows_the_label_of_the_leader() -> N
     api = made.under_patroni()
     api.get("pods", "orders-db-1", NS)["metadata"]["labels"]["role"] = "replica"
     api.drop("services", "orders-db", NS)
-    assert any("nobody leads just now" in line for line in seen(api).lines())
+    assert any("there is no primary just now" in line for line in seen(api).lines())
 
 
 def test_a_database_under_cloudnativepg(tmp_path: Path) -> None:
@@ -85,7 +85,7 @@ def test_a_database_under_cloudnativepg(tmp_path: Path) -> None:
     assert (database.kind, database.name, database.replicas) == ("Cluster", "orders", 3)
     assert (database.service, database.followers) == ("orders-rw", "orders-ro")
     assert database.account.secret == "orders-app/password"
-    assert "GRANT pg_monitor TO app" in seen(api).profile(), "its owner does not see how the members copy each other"
+    assert "GRANT pg_monitor TO app" in seen(api).profile(), "its owner does not see how the members replicate"
 
 
 def test_a_bare_database_whose_password_no_setting_tells(tmp_path: Path) -> None:

@@ -155,7 +155,7 @@ def test_several_members_with_nobody_above_them() -> None:
     api = made.under_patroni()
     api.drop("configmaps", "orders-db-config", NS)
     database = discover(api.cluster(), NS, "").found[0]
-    assert database.unseen == ["whether patroni may fail it over, and how its members copy each other"]
+    assert database.unseen == ["whether patroni may fail it over, and how its members replicate"]
     server(api, "statefulsets", "orders-db").update(image="postgres:17", env=[])
     assert risks(api) == ["nothing fails it over: no other member takes over (PG-103)"]
 

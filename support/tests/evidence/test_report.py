@@ -15,9 +15,9 @@ from holdfast.clusters import toolchain
 from holdfast.report import first_page, folders, report
 from holdfast.report.metrics import read_answers, read_use
 from holdfast.report.outages import read_failures
-from holdfast.report.screenshot import new_page
 from holdfast.report.verdict import judge, read_results
 from support.tests.evidence.test_formatter import SECRET, Run, behave
+from support.tests.screenshot import new_page
 
 FAILED = "Sales go on after the leader was cut off"
 PASSED = "Sales go on after the leader's machine has lost power"

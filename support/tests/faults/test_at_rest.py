@@ -26,7 +26,7 @@ from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, shop
 
-BLIND = "redis-sentinel-2 knows 1 followers instead of 2"
+BLIND = "redis-sentinel-2 knows 1 replicas instead of 2"
 
 
 @dataclass

@@ -9,8 +9,8 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.faults.proof import FaultFailed
-from holdfast.stores.postgres.lock import LockHeld
-from holdfast.stores.redis.faults import CacheFlushed
+from holdfast_examples.bud_stack.binding.flush import CacheFlushed
+from holdfast_examples.bud_stack.binding.lock import LockHeld
 
 CLUSTER: Any = None  # neither asks it
 

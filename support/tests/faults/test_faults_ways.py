@@ -12,10 +12,10 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.waiting import eventually
-from holdfast.faults.packet_drop import PacketsDropped
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.execution import ExecResult
+from holdfast_examples.persys_cloud.binding.packet_drop import PacketsDropped
 
 IPTABLES = """#!/bin/sh
 rules=$(dirname "$0")/rules; what=$2; shift 2

@@ -9,9 +9,9 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed
-from holdfast.faults.workers import ChildKilled
 from holdfast.kube import NotFound
 from holdfast.kube.execution import ExecResult
+from holdfast_examples.jewelry_shop.binding.background.child_killed import ChildKilled
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 
 PLACE = Place("shop", "db-0", "postgres")

@@ -42,7 +42,6 @@ Spoil = Callable[[FakeApi], object]
 
 
 def safe() -> FakeApi:
-    """The shop whole, in a namespace that has agreed, with a janitor and a run that is alive."""
     api = FakeApi()
     api.put("namespaces", "kube-system")
     for name in (NS, "other", "default", "kube-public", OWN):

@@ -91,7 +91,6 @@ def test_the_machines_share_what_the_host_has(monkeypatch: pytest.MonkeyPatch) -
 
 def test_nodes_have_fixed_names_and_addresses() -> None:
     assert (Node(2).name, Node(2).address) == ("holdfast-2", "198.18.0.12")
-    assert [Node(n).control_plane for n in (1, 2, 3)] == [True, False, False]
 
 
 def test_an_unknown_platform_is_refused() -> None:

@@ -36,7 +36,7 @@ _LAYERS = (
 _LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.split()}
 _TEMPLATE = "holdfast/init/template/"  # a team's files, which use the public API
 _SHARED = ("common", "setups")  # folders beside the examples
-_EXAMPLE_WORDS = ("jewelry", "persys", "bud", "shops?", "sales?")  # beside their names and the ids of their promises
+_EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
 _OLD_NAMES = "holdfast/upgrade/"  # tables of earlier releases: may name stores and examples
 # File -> why its code may name a store or manager outside that one's folder.

@@ -24,9 +24,10 @@ from holdfast.clusters import systems
 from holdfast.observer.attempts import Lateness
 from holdfast.observer.downtime import Downtime
 from holdfast.observer.verdicts import NEEDED, Evidence, judge
-from holdfast.profiles import load_profile, reference
+from holdfast.profiles import load_profile
 from holdfast.runner.tags import refuse_unknown_tags
 from holdfast.scenario.incident import BACK
+from support.tests import profile_reference
 
 ROOT = project_dir()
 DOCS = ROOT / "support" / "docs"
@@ -108,7 +109,7 @@ def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
 def commands() -> Iterator[str]:
     """Every call of a program of ours in code, without what stands before its name."""
     for file in ALL:
-        text = file.read_text().partition(reference.MARK)[0].replace("holdfast COMMAND", "")
+        text = file.read_text().partition(profile_reference.MARK)[0].replace("holdfast COMMAND", "")
         code = re.findall(r"`([^`\n]+)`|^    (.+)$|^- run: (.+)$", text, re.MULTILINE)
         for snippet in ("".join(found) for found in code):
             for one in re.split(r"[|;]", snippet):
@@ -151,7 +152,7 @@ def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
 
 def test_every_key_of_a_profile_is_explained_as_the_model_has_it() -> None:
     text = (DOCS / "profile-reference.md").read_text()
-    assert text == reference.renewed(text), "python -m holdfast.profiles.reference writes it anew"
+    assert text == profile_reference.renewed(text), "python -m support.tests.profile_reference writes it anew"
 
 
 def test_the_table_of_the_ledger_is_the_one_that_the_reference_system_makes() -> None:
@@ -177,7 +178,7 @@ def test_every_variable_shown_is_read_by_something() -> None:
 
 def test_the_answers_shown_are_those_of_a_run() -> None:
     text = FIRST.read_text()
-    good = Evidence(NEEDED, NEEDED, Lateness(0, 0, 0), 0.05)
+    good = Evidence(NEEDED, NEEDED, Lateness(), 0.05)
     for lower, upper in re.findall(r"away for ([\d.]+) to ([\d.]+) s", text):
         assert judge(Downtime(float(lower), float(upper), [], 0), 30, good).reason in text
     for lower in re.findall(r"away for at least ([\d.]+) s", text):

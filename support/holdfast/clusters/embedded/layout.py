@@ -39,10 +39,6 @@ class Node:
         # .1 is the host's end of the bridge; the nodes begin at .11.
         return f"198.18.0.{10 + self.number}"
 
-    @property
-    def control_plane(self) -> bool:
-        return self.number == 1
-
 
 @dataclass(frozen=True)
 class Folders:
@@ -67,15 +63,6 @@ class Folders:
     @property
     def archives(self) -> Path:
         return self.cache / "archives"
-
-    @property
-    def logs(self) -> Path:
-        return self.state / "logs"
-
-    @property
-    def audit_log(self) -> Path:
-        """What the suite's accounts have asked of the API, a line of JSON each (see node/audit.yaml)."""
-        return self.node(Node(1)) / "log" / "kubernetes" / "audit.log"
 
     def node(self, node: Node) -> Path:
         """A node's disks, which survive a power-off."""

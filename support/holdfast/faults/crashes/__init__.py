@@ -122,7 +122,6 @@ class PodsKilled(NothingToRevert):
         cluster.delete("pods", pod, self.namespace, grace=BY_FORCE)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-
         def look(_: Deadline) -> set[str]:
             return {pod["metadata"]["uid"] for pod in cluster.list("pods", self.namespace)} & {*self._uids.values()}
 

@@ -42,7 +42,6 @@ class Agent:
     target_id: str  # the runtime's id of the target where the PID namespace is shared, else empty
 
     def run(self, cluster: Cluster, *words: str) -> ExecResult:
-        """One command of agent.py."""
         command = ["python3", "-I", "-S", "-c", _SOURCE, *words, self.target_id]
         return cluster.exec(self.place.namespace, self.place.pod, command, container=self.name, within=_COMMAND_S)
 

@@ -30,7 +30,6 @@ def checksum(ledger: str, client: str, seq: int, *content: str) -> str:
 
 
 def note(ledger: str, client: str, seq: int, *content: str) -> Note:
-    """The note for one write with this content."""
     return Note(ledger, client, seq, checksum(ledger, client, seq, *content))
 
 

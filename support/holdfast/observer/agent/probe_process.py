@@ -56,7 +56,6 @@ class ProbeProcess:
         return await answer
 
     def close(self) -> None:
-        """Kills the subprocess."""
         if self._reading is not None:
             self._reading.cancel()
         if self._process is not None:

@@ -173,7 +173,6 @@ class LedgerProbe(_Base):
         return f"row {seq:06d}"
 
     def note(self, seq: int) -> Note:
-        """The ledger id of one attempt."""
         return note(self.ledger, self.name, seq, self.payload(seq))
 
     def intent(self, seq: int) -> Mapping[str, Any]:

@@ -71,7 +71,6 @@ class Redis:
         return raw[:-2].decode(errors="replace")
 
     def close(self) -> None:
-        """Aborts the connection."""
         self._writer.transport.abort()
 
 

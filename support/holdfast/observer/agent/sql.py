@@ -88,5 +88,4 @@ class Connection:
         self.close()
 
     def close(self) -> None:
-        """Aborts the connection."""
         self._raw.pgconn.finish()

@@ -15,7 +15,7 @@ _SILENT_ANSWERS = 4.0  # timeouts on members of the lost node, which do not refu
 _LEADER_ADDRESS = 2.0  # until every node routes the Service to the new primary
 
 LOST_REPLICA = "lost replica"
-BY_LEASE = ("takeover", "restart in place", "frozen supervisor", "machine of the leader lost")  # titles
+BY_LEASE = ("takeover", "restart in place", "frozen supervisor", "node of the leader lost")  # titles
 
 
 def takeover(ttl: float, loop_wait: float) -> RecoveryBudget:
@@ -68,7 +68,7 @@ def lost_follower(wal_sender_timeout: float, loop_wait: float) -> RecoveryBudget
 def node_lost(ttl: float, loop_wait: float) -> RecoveryBudget:
     """The primary's node is powered off or partitioned."""
     return budget(
-        "machine of the leader lost",
+        "node of the leader lost",
         ("ttl", ttl),
         ("loop_wait", loop_wait),
         ("promotion", _PROMOTION),

@@ -100,7 +100,7 @@ class Postgres(Store):
     def roles(self) -> tuple[str, str, str]:
         """The role label, and its values on the primary and on a replica. Raises Unknown without a failover manager."""
         if self.entry.failover is None:
-            raise Unknown(f"nobody fails {self.name} over, so its members have no roles")
+            raise Unknown(f"no manager fails {self.name} over, so its members have no roles")
         return self.entry.failover.roles
 
     @property
@@ -179,7 +179,6 @@ class Postgres(Store):
         raise Unknown(f"no database member has the leader's address {address or '(none)'}")
 
     def followers(self) -> list[Pod]:
-        """The ready members that do not have the primary's address."""
         address = self.leader_record()[1]
         return [pod for pod in self.ready_pods() if pod.ip != address]
 
@@ -213,7 +212,6 @@ class Postgres(Store):
         return self.manager.history()
 
     def synchronous(self) -> list[str]:
-        """The synchronous replicas."""
         return list(filter(None, self.sync_follower().split(",")))
 
     def evictable(self) -> list[Pod]:

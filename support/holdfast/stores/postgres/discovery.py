@@ -19,8 +19,8 @@ ENDANGERED = PromisesAtRisk(
     spare="PG-103, PG-108", readiness="PG-102", budget="PG-102", machines="PG-108", volume="PG-109"
 )
 TAKEOVER_S = 30.0  # seconds that PG-103 promises
-ASYNCHRONOUS = "copies are asynchronous: confirmed writes can be lost in a failover (PG-104)"
-PAUSED = "automatic failover is paused: nobody takes over (PG-102, PG-103, PG-106)"
+ASYNCHRONOUS = "replicas are asynchronous: confirmed writes can be lost in a failover (PG-104)"
+PAUSED = "automatic failover is paused: no member takes over (PG-102, PG-103, PG-106)"
 UNPUBLISHED = "no publication of its database may take in new tables"
 _OFF = ("off", "false", "no", "0")
 # Managers that keep their records where the cluster does not show them.
@@ -44,7 +44,7 @@ def databases(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Foun
     managed = dict(claimed)
     for one, server in servers.items():
         if one.is_replica_only(server) and (one not in managed or managed[one].section):
-            yield Found("", one.name, "a PostgreSQL that only copies another one", {})
+            yield Found("", one.name, "a PostgreSQL that is only a replica of another one", {})
         else:
             yield managed.get(one) or _bare(one, server)
 
@@ -53,12 +53,12 @@ def _bare(one: Workload, server: Json) -> Found:
     entry, risks = entry_of(one, server, one.balanced), list(one.risks(server, ENDANGERED))
     manager = _MANAGERS.search(" ".join([str(server.get("image")), *one.settings(server), one.text(server)]))
     if manager:
-        unseen = [f"whether {manager[0].lower()} may fail it over, and how its members copy each other"]
-        return described(one, f"above which {manager[0].lower()} stands", entry, risks, unseen)
+        unseen = [f"whether {manager[0].lower()} may fail it over, and how its members replicate"]
+        return described(one, f"managed by {manager[0].lower()}", entry, risks, unseen)
     if one.size == 1:
-        return described(one, "with nobody above it", entry, risks)
+        return described(one, "without a failover manager", entry, risks)
     risks.append("nothing fails it over: no other member takes over (PG-103)")
-    return described(one, "with nobody above them", entry, risks, ["how its members copy each other"])
+    return described(one, "without a failover manager", entry, risks, ["how its members replicate"])
 
 
 def described(
@@ -67,7 +67,7 @@ def described(
     entry: Mapping[str, Any],
     risks: Sequence[str],
     unseen: Sequence[str] = (),
-    account: str = f"an account with fewer rights will do; {UNPUBLISHED}",
+    account: str = f"an account with fewer privileges will do; {UNPUBLISHED}",
 ) -> Found:
     what = f"a PostgreSQL of {one.size} members" if one.size > 1 else "a single PostgreSQL"
     lacking = [word for word in ("secret", "user") if not entry["account"][word]]
@@ -84,7 +84,6 @@ def described(
 
 
 def read_service(one: Workload, label: str) -> dict[str, str]:
-    """The Service that selects the replicas, if there is one."""
     copying = [service for service in one.services if service["spec"]["selector"].get(label) in COPYING]
     return {"followers": copying[0]["metadata"]["name"]} if copying else {}
 

@@ -34,7 +34,6 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
     ledger: str
     rows: int
     kind: str = field(default="database-diverged", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="the rows go when the member is rewound", init=False)
 
     @property
@@ -42,16 +41,14 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
         return f"{self.rows} rows in {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The member still takes itself for the primary."""
         if self._ask(cluster, _FOLLOWS) != "f":
-            raise FaultFailed(f"{self.place} follows already: it cannot go a way of its own")
+            raise FaultFailed(f"{self.place} follows already: it cannot diverge")
         return "takes itself for the leader"
 
     def inject(self, cluster: Cluster) -> None:
         self._ask(cluster, _INSERT)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-
         def look(_: Deadline) -> str:
             return self._ask(cluster, _COUNT)
 

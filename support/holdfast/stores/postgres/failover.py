@@ -19,9 +19,9 @@ from holdfast.stores.postgres import budgets, leadership
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.settings import FailoverSettings
 from holdfast.stores.postgres.view import ClusterView
+from holdfast.stores.store import LOOK_S
 
 _DIRECT_NEEDED = 80  # confirmed direct writes: at five per second as long as 200 requests at ten take, less a fifth
-_LOOK_S = 10.0  # seconds to query the whole cluster
 
 
 @dataclass(slots=True)
@@ -42,7 +42,7 @@ class PostgresFailover(Failover):
         if event == "lost replica":
             timeout = database.seconds_of("wal_sender_timeout") or math.inf  # 0 switches it off
             if timeout == math.inf:
-                self.causes = ["a silent follower is never dropped: wal_sender_timeout is 0"]
+                self.causes = ["a silent replica is never dropped: wal_sender_timeout is 0"]
             return budgets.lost_follower(timeout, self.settings.loop_wait)
         if event == "switchover":
             asks = database.sync_follower() and not database.manager.repoints_replicas
@@ -66,7 +66,7 @@ class PostgresFailover(Failover):
 
     def synchrony(self) -> list[str]:
         """Names asynchronous replication as a cause, if it is one."""
-        return [] if self.settings.synchronous_mode else ["no synchronous follower"]
+        return [] if self.settings.synchronous_mode else ["no synchronous replica"]
 
     def why_missing(self) -> Sequence[str]:
         """What was wrong before the fault, and asynchronous replication."""
@@ -81,9 +81,9 @@ class PostgresFailover(Failover):
         """The settings, an application that clings to its former primary, or a database that did not come back."""
         found, served, direct = self.blame(limit), seen.bounds, self.measure(DIRECT).bounds
         if self.bar.title == budgets.LOST_REPLICA:
-            found.append("writes wait for a copy that is gone")
+            found.append("writes wait for a replica that is gone")
         elif self.bar.seconds < self.injection.fault.seconds <= direct.lower:
-            found.insert(0, "nobody took over as long as the failure lasted")
+            found.insert(0, "no member took over as long as the failure lasted")
         if late_although_writable(served, direct, limit):
             writable = direct.worst.back if direct.worst else self.fault
             back = served.worst.back if served.worst else self.fault
@@ -91,7 +91,7 @@ class PostgresFailover(Failover):
             between = [one for one in attempts if one.start >= writable and one.end < back]
             found.append(why_late(between, in_place=self.led_after()[0] == self.leader.name))
         if not direct.recovered:
-            found.append(f"no member confirmed writes again: {postgres_of(self.system).view(Deadline(_LOOK_S))}")
+            found.append(f"no member confirmed writes again: {postgres_of(self.system).view(Deadline(LOOK_S))}")
         return found
 
     def figures(self, limit: float) -> Sequence[Figure]:

@@ -30,7 +30,6 @@ class PostgresStore(Postgres):
         return ledger.rows_at(self, pod.ip, traffic)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
-        """By the primary's position in the write-ahead log."""
         del world
         position = str(self.sql.value(leader.ip, ledger.WRITTEN))
         for pod in replicas:

@@ -69,8 +69,6 @@ def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
 
 
 def is_led_by_another() -> ComplaintMatcher[Change]:
-    """Matches when another member took over, a switchover happened once, and the history records when and why."""
-
     def complaints(seen: Change) -> list[str]:
         if seen.leads == "nobody":
             return [f"nobody leads; {seen.proof}"]
@@ -85,7 +83,6 @@ def is_led_by_another() -> ComplaintMatcher[Change]:
 
 
 def history_entry(incident: PostgresFailover) -> HistoryEntry:
-    """The entry that ends the timeline of before."""
     for entry in postgres_of(incident.system).history():
         if int(entry[0]) >= incident.before.timeline:
             words = [str(word) for word in entry]

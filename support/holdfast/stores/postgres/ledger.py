@@ -1,48 +1,20 @@
-"""The writers' rows as one PostgreSQL member has them, and whether its tables and indexes are sound."""
+"""The writers' rows as one PostgreSQL member has them."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown, eventually
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.clients.sql import QuestionFailed, Row
 from holdfast.observer.ledger import StoredRow, row_of_table
-from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres.cluster import Postgres, postgres_of
+from holdfast.stores.postgres.cluster import Postgres
 
 _READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy node
 _CATCH_UP_S = 30.0  # seconds until a replica has replayed what the primary had written when it was asked
 _DIRECT = "SELECT client, seq, payload, checksum FROM {table} WHERE ledger_id = %s"
 WRITTEN = "SELECT pg_current_wal_lsn()::text AS position"
 _REPLAYED = "SELECT pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= %s::pg_lsn AS caught_up"
-# amcheck of every B-tree index in the schema public, against its table
-_SOUND = """
-SELECT count(bt_index_check(i.indexrelid, true)) AS checked FROM pg_index i
-JOIN pg_class c ON c.oid = i.indexrelid JOIN pg_am a ON a.oid = c.relam JOIN pg_class t ON t.oid = i.indrelid
-JOIN pg_namespace n ON n.oid = t.relnamespace
-WHERE n.nspname = 'public' AND a.amname = 'btree' AND i.indisvalid
-"""
-_TABLES = """
-SELECT c.oid::regclass::text AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-WHERE n.nspname = 'public' AND c.relkind = 'r'
-"""
-
-
-def soundness(system: Installation) -> Sequence[str]:
-    """What is wrong with indexes and tables on the primary; empty when they are sound."""
-    leader, found = postgres_of(system).leader_address, []
-    try:
-        if int(system.sql.value(leader, _SOUND, within=_READ_S)) == 0:
-            raise Unknown("no index was checked")
-    except QuestionFailed as error:
-        found.append(f"an index is not sound: {error.error}")
-    for table in [str(row["name"]) for row in system.sql.ask(leader, _TABLES)]:
-        rows = system.sql.ask(leader, "SELECT blkno, msg FROM verify_heapam(%s::regclass)", [table], within=_READ_S)
-        found += [f"{table}, block {row['blkno']}: {row['msg']}" for row in rows]
-    return found
 
 
 def rows_at(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:

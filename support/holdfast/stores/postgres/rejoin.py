@@ -13,9 +13,9 @@ from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
+from holdfast.stores.store import LOOK_S
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
-_LOOK_S = 10.0  # seconds to query the whole cluster
 _EVERY_S = 1.0  # seconds between two polls for a second primary
 
 
@@ -35,7 +35,7 @@ class Synchrony:
 def synchrony(incident: Failover, deadline: Deadline) -> Synchrony:
     """Read while the replica is frozen. Raises Unknown when no replica was lost."""
     if incident.remaining is None:
-        raise Unknown("no follower was lost")
+        raise Unknown("no replica was lost")
     view = postgres_of(incident.system).view(deadline)
     says = [str(row["name"]) for row in view.replication if row["sync_state"] in ("sync", "quorum")]
     ends = incident.traffic.run.to_suite_time(incident.in_effect) + incident.injection.fault.seconds
@@ -48,12 +48,12 @@ def is_taken_over() -> ComplaintMatcher[Synchrony]:
 
     def complaints(seen: Synchrony) -> list[str]:
         if not seen.frozen:
-            raise Unknown("the frozen follower was back before anybody could look who is synchronous")
+            raise Unknown("the frozen replica was back before anybody could look who is synchronous")
         if seen.record == seen.leader_says == seen.left:
             return []
-        return [f"{seen.left} is not the synchronous follower: {seen}"]
+        return [f"{seen.left} is not the synchronous replica: {seen}"]
 
-    return without_complaints("the follower that is left is the synchronous one", complaints)
+    return without_complaints("the replica that is left is the synchronous one", complaints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,7 +96,6 @@ def look(world: World, deadline: Deadline) -> RejoinState:
 
 
 def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
-    """Matches when the former primary follows like the others, one of them synchronously, and its own rows are gone."""
     whole = agrees_on_one_leader(followers)
 
     def complaints(seen: RejoinState) -> list[str]:
@@ -108,10 +107,10 @@ def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
             found.append(f"{member.name} has the role {member.label or 'of nobody'} instead of {seen.follower_label}")
         found += [text for text in whole.complaints(seen.view) if text not in found]
         found += [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
-        return found + [f"nobody knows what {name} has stored" for name, count in seen.rows.items() if count is None]
+        return found + [f"it is unknown what {name} has stored" for name, count in seen.rows.items() if count is None]
 
     return without_complaints(
-        f"the former leader among {followers} streaming followers, one synchronous, without rows of its own", complaints
+        f"the former leader among {followers} streaming replicas, one synchronous, without rows of its own", complaints
     )
 
 
@@ -130,7 +129,7 @@ def has_no_rows_of_its_own() -> ComplaintMatcher[RejoinState]:
         silent = [name for name, count in seen.rows.items() if count is None]
         found = [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
         if not found and (silent or not seen.rows):
-            raise Unknown(f"nobody knows what {', '.join(silent) or 'any member'} has stored")
+            raise Unknown(f"it is unknown what {', '.join(silent) or 'any member'} has stored")
         return found
 
     return without_complaints("nothing that only the former leader had stored", complaints)
@@ -168,7 +167,7 @@ def _besides(name: str, names: Sequence[str], what: str) -> list[str]:
 
 def demand_no_second_leader(database: Postgres, seconds: float) -> None:
     """Raises Broken when a second member acts as primary at any poll."""
-    leader = database.view(Deadline(_LOOK_S)).leader
+    leader = database.view(Deadline(LOOK_S)).leader
     if leader is None:
         raise Unknown("nobody leads the database: there is nobody to be second to")
     matcher, reason = has_one_leader(leader.name), "A second leader has appeared"

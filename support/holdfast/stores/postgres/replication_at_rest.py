@@ -43,19 +43,16 @@ def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> b
 
 
 def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
-    """Runs a query for a row on every replica."""
     pods = postgres_of(system).followers()
     found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
     return ReplicaVisibility([pod.name for pod in pods], found)
 
 
 def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
-    """Matches when exactly so many replicas exist and all of them have the row."""
-
     def complaints(copies: ReplicaVisibility) -> list[str]:
         return [] if len(copies.followers) == len(copies.have_it) == number else [str(copies)]
 
-    return without_complaints(f"visible on {number} followers", complaints)
+    return without_complaints(f"visible on {number} replicas", complaints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,25 +68,23 @@ def try_to_write_to_followers(system: Installation) -> WriteAttempts:
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
     answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in postgres_of(system).followers()]
     if not answers:
-        raise Unknown("there is no follower to write to")
+        raise Unknown("there is no replica to write to")
     return WriteAttempts(answers)
 
 
 def are_refused_as_read_only() -> ComplaintMatcher[WriteAttempts]:
-    """Matches when every replica refused with read_only_sql_transaction."""
-
     def complaints(attempts: WriteAttempts) -> list[str]:
         wrong = [(name, code) for name, code in attempts.answers if code != _READ_ONLY]
         return [f"{name} {'accepted a write' if not code else f'refused with {code}'}" for name, code in wrong]
 
-    return without_complaints("every follower refuses to be written to", complaints)
+    return without_complaints("every replica refuses to be written to", complaints)
 
 
 def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
     """The replicas that are missing or lack a confirmed write, with their apply delay if they have one."""
     question, pods = _NEWEST.format(table=postgres_of(system).table), postgres_of(system).followers()
     least = postgres_of(system).entry.least - 1
-    found = [] if len(pods) >= least else [f"{len(pods)} copies instead of {least}"]
+    found = [] if len(pods) >= least else [f"{len(pods)} replicas instead of {least}"]
     for pod in pods:
         if not _finds(system, pod, question, ledger, newest.probe, newest.seq):
             delay = float(system.sql.value(pod.ip, _DELAY))
@@ -106,6 +101,6 @@ def newest_write(world: World) -> Attempt:
 def demand_fresh_copies(world: World, limit: float) -> None:
     """Raises Broken unless every replica has what was confirmed last `limit` seconds later."""
     system, newest = world.installation, newest_write(world)
-    everywhere: ComplaintMatcher[list[str]] = without_complaints("the newest write on every copy", lambda seen: seen)
+    everywhere: ComplaintMatcher[list[str]] = without_complaints("the newest write on every replica", lambda seen: seen)
     reason = f"A copy of the database is more than {limit:g} s behind"
     world.eventually(lambda _: behind(system, world.traffic.ledger, newest), everywhere, limit, reason)

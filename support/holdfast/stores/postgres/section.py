@@ -55,7 +55,6 @@ class ManagerSection(Section):
         return None
 
     def write_service(self, name: str) -> str:
-        """The usual name of the Service for writes."""
         return name
 
     def rbac(self) -> Rules:
@@ -110,7 +109,6 @@ class PostgresSection(_Managed):
 
     @property
     def manager_port(self) -> int:
-        """The port of the manager's API in each pod."""
         return self.failover.api_port if self.failover else 0
 
     @property

@@ -16,7 +16,7 @@ Figure = tuple[str, str]  # name and value
 MODE = "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
-PAUSED = "nobody may take over: the failover is paused"
+PAUSED = "no member may take over: the failover is paused"
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,6 @@ class FailoverSettings:
         return budgets.takeover(self.lease, self.loop_wait)
 
     def restart(self) -> RecoveryBudget:
-        """The primary restarts in place."""
         return budgets.restart_in_place(self.loop_wait)
 
     def frozen_supervisor(self) -> RecoveryBudget:

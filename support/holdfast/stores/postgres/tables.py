@@ -70,7 +70,6 @@ def look_up(system: Installation) -> Tables:
 
 
 def differences(database: Postgres) -> Iterator[str]:
-    """What is wrong with the tables of one database."""
     agreed, where = database.entry.tables, database.leader_address
     rows = database.sql.ask(where, _THERE, [list(agreed), list(agreed.values())])
     counts = {str(row["name"]): str(row["orphans"] or "") for row in rows}

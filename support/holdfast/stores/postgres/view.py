@@ -62,7 +62,7 @@ class ClusterView:
         if not copies or any(member.pod.node != node for member in copies):
             return []
         names = ", ".join(member.name for member in copies)
-        return [f"every copy that may take over was on the leader's machine: {names}"]
+        return [f"every replica that may take over was on the leader's node: {names}"]
 
     def __str__(self) -> str:
         roles = ", ".join(
@@ -81,25 +81,23 @@ def agrees_on_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
         return [*disputes_in(view), *gaps_in(view, followers), *asynchrony_in(view), *view.unsafe_durability]
 
     return without_complaints(
-        f"one leader named by every source, {followers} streaming followers on its timeline, one of them synchronous",
+        f"one leader named by every source, {followers} streaming replicas on its timeline, one of them synchronous",
         complaints,
     )
 
 
 def follow_one_leader(followers: int) -> ComplaintMatcher[ClusterView]:
-    """Matches when every source names the same primary, and it has `followers` replicas, synchronous or not."""
     return without_complaints(
-        f"one leader named by every source, {followers} streaming followers on its timeline",
+        f"one leader named by every source, {followers} streaming replicas on its timeline",
         lambda view: [*disputes_in(view), *gaps_in(view, followers)],
     )
 
 
 def disputes_in(view: ClusterView) -> list[str]:
-    """Why it is not certain that there is exactly one primary."""
     leader = view.leader
     if leader is None and len(view.behind) > 1:
         names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
-        return [f"the address for writes leads to a copy, too: {', '.join(names) or 'nobody knows to which'}"]
+        return [f"the address for writes leads to a replica, too: {', '.join(names) or 'nobody knows to which'}"]
     if leader is None:
         return [f"no member has the address behind the leader name ({view.record_address or 'none'})"]
     found = []
@@ -127,7 +125,7 @@ def gaps_in(view: ClusterView, followers: int) -> list[str]:
     if leader is None:
         return []
     others = [member for member in view.members if member is not leader]
-    found = [] if len(others) == followers else [f"{len(others)} followers instead of {followers}"]
+    found = [] if len(others) == followers else [f"{len(others)} replicas instead of {followers}"]
     streams = {str(row["name"]): row for row in view.replication}
     for member in others:
         row = streams.get(member.name)
@@ -144,7 +142,7 @@ def asynchrony_in(view: ClusterView) -> list[str]:
     """Why no replica is known to have each write before it is confirmed."""
     synchronous = synchronous_in(view.replication)
     if not synchronous:
-        return [f"copies are asynchronous: no synchronous follower (synchronous_mode is {view.settings.get(MODE)})"]
+        return [f"replicas are asynchronous: no synchronous replica (synchronous_mode is {view.settings.get(MODE)})"]
     if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
         named, says = view.sync_follower or "nobody", ", ".join(synchronous)
         return [f"the record names {named} as synchronous, the leader {says}"]

@@ -214,11 +214,9 @@ class Redis(_Answering, Store):
         return bool(can_never_agree(self.view().watchers))
 
     def await_rejoin(self, world: World, within: float) -> None:
-        """Sentinels and servers agree on one master with all its replicas."""
         world.eventually(lambda _: self.view(), self.whole(), within, "The cache is not whole again")
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """The setting `dir`."""
         return list(filter(None, [_pairs(self.ask_server(pod, ["CONFIG", "GET", "dir"])[0]).get("dir", "")]))
 
     def takeover(self) -> recovery_budget.RecoveryBudget:
@@ -232,7 +230,7 @@ class Redis(_Answering, Store):
         """One Sentinel's live down-after-milliseconds, in seconds."""
         pods = self.sentinels.ready_pods()
         if not pods:
-            raise Unknown("no watcher is ready to tell its settings")
+            raise Unknown("no Sentinel is ready to tell its settings")
         facts = _pairs(self.ask_sentinel(pods[0], ["SENTINEL", "MASTER", self.sentinel.master])[0])
         return float(facts["down-after-milliseconds"]) / 1000  # the setting is in milliseconds
 

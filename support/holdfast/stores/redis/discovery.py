@@ -27,7 +27,6 @@ _EVICTS = re.compile(r"maxmemory-policy\s+(allkeys|volatile)-")
 
 
 def is_redis(one: Workload) -> bool:
-    """Whether a workload is a Redis, or watches one."""
     return bool(_server_of(one) or _sentinel_of(one))
 
 
@@ -61,7 +60,7 @@ def _why_not(one: Workload, server: Json) -> str:
     """Why nothing is promised of a Redis; empty when something is."""
     if _CLUSTER_PORT in [port["containerPort"] for port in server.get("ports", [])]:
         return "a Redis in cluster mode"
-    return "a Redis that only copies another one" if one.is_replica_only(server) else ""
+    return "a Redis that is only a replica of another one" if one.is_replica_only(server) else ""
 
 
 def _nearest(sentinel: Workload, servers: Iterable[Workload]) -> Workload:
@@ -101,7 +100,7 @@ def _risks(one: Workload, server: Json) -> Iterator[str]:
     yield from one.risks(server, _ENDANGERED)
     text = one.text(server)
     if _appends(one, server) == "no" and _SAVES.search(text):
-        yield "nothing is kept on disk: a server comes back empty, and its copies follow it (RD-104, RD-105)"
+        yield "nothing is kept on disk: a server comes back empty, and its replicas follow it (RD-104, RD-105)"
     elif _appends(one, server) == "no":
         yield "there is no append-only file: a crash loses every write since the last snapshot (RD-104, RD-105)"
     if _EVICTS.search(text):

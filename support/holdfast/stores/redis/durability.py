@@ -98,7 +98,6 @@ class ValueReading:
     trouble: str = ""  # why nothing could be read
 
     def wrong(self, kept: KeptValue) -> list[str]:
-        """What differs from the value as it was stored."""
         word = kept.keeper.word
         if self.trouble:
             return [f"{self.place} {self.trouble}"]
@@ -132,7 +131,6 @@ class ServerLoss:
 
     @property
     def emptied(self) -> bool:
-        """Whether no server has the value any more."""
         read = [one for one in self.on_servers if not one.trouble]
         return bool(read) and all(one.content is None for one in read)
 
@@ -172,8 +170,6 @@ def store_everywhere(world: World, keeper: ValueClient, value: Value, seconds: f
 
 
 def lies_on(servers: int, kept: KeptValue) -> ComplaintMatcher[Sequence[ValueReading]]:
-    """Matches when so many servers have the value as it was stored."""
-
     def complaints(readings: Sequence[ValueReading]) -> list[str]:
         few = [f"{len(readings)} servers instead of {servers}"] if len(readings) < servers else []
         return few + [text for one in readings for text in one.wrong(kept)]
@@ -226,7 +222,7 @@ def _await_back(world: World, name: str) -> str:
     def look(_: object) -> tuple[CacheView, Sequence[Pod]]:
         return redis_of(system).view(), system.parts.ready_pods(redis_of(system).name)
 
-    matcher = without_complaints("the server back and one master with all followers", complaints)
+    matcher = without_complaints("the server back and one master with all replicas", complaints)
     try:
         world.eventually(look, matcher, _PATIENCE_S, f"{name} is away")
     except Broken as broken:

@@ -46,16 +46,16 @@ class MasterFailover(Failover):
         return self.before.watchers[0].master
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
-        """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay the poll."""
+        """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay it."""
 
         def complaints(seen: Sequence[SentinelView]) -> list[str]:
             names = {watcher.master for watcher in seen if not watcher.error}
             if len(names) == 1 and names != {self.name}:
                 return []
-            named = f"the watchers name {' and '.join(sorted(names)) or 'nobody'}"
+            named = f"the Sentinels name {' and '.join(sorted(names)) or 'nobody'}"
             return [*sentinels_without_replicas(seen), *alone(seen), *self.blame(limit or math.inf), named]
 
-        matcher = without_complaints("another master named by all watchers", complaints)
+        matcher = without_complaints("another master named by all Sentinels", complaints)
         within = self.promotion_time(limit)
         self.world.eventually(lambda _: SentinelViews(redis_of(self.system).watchers()), matcher, within, reason)
         if not _that_switched(self):
@@ -81,7 +81,7 @@ class MasterFailover(Failover):
         after = master.pod.name if master else "nobody"
         how = "in place" if after == self.leader.name else "promotion"
         uncopied = sum(one.outcome == "uncopied" for one in self.traffic.attempts(self.traffic.leading))
-        found = [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a copy", str(uncopied))]
+        found = [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a replica", str(uncopied))]
         return [*found, ("plain writes away", str(self.plain_writes()))] if self.traffic.leading == COPIED else found
 
     def plain_writes(self, since: Moment | None = None) -> Downtime:
@@ -119,10 +119,10 @@ def demand_former_master_follows(world: World, limit: float) -> None:
         role = former.role if former else "gone"
         wrong = [] if role == "slave" else [f"the former master {incident.leader.name} is {role or 'silent'}"]
         online = [text for text in (view.master.followers if view.master else ()) if "state=online" in text]
-        return wrong if len(online) == followers else [*wrong, f"{len(online)} followers are online"]
+        return wrong if len(online) == followers else [*wrong, f"{len(online)} replicas are online"]
 
     matcher: ComplaintMatcher[CacheView] = without_complaints(
-        f"{followers} followers, the former master too", complaints
+        f"{followers} replicas, the former master too", complaints
     )
     within = incident.left(incident.injection.fault.seconds) + limit
     reason = "The former cache master has not become a follower"
@@ -162,7 +162,7 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     seen = RefusedWrites(limit, tried, stored, settings, _back(attempts, over))
     if journal.interrupted:
         raise Unknown(f"the writer was interrupted: {journal.end_reason}")
-    back = "not seen" if seen.back is None else f"{seen.back:.1f} s after the followers were let go on"
+    back = "not seen" if seen.back is None else f"{seen.back:.1f} s after the replicas were let go on"
     rows = [("promised", f"refused from {limit:g} s on"), ("seen", str(seen)), ("copied again", back)]
     attach_table("Writes that nobody could copy", ["figure", "value"], [*rows, *seen.settings.items()])
     world.things.put(seen)
@@ -177,28 +177,26 @@ def _back(attempts: Sequence[Attempt], over: float) -> float | None:
 
 
 def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
-    """Matches when every write was refused with NOREPLICAS, and none of the refused ones is stored."""
-
     def complaints(seen: RefusedWrites) -> list[str]:
         accepted = [one for one in seen.tried if one.outcome in ("ok", "uncopied")]
         found = []
         if accepted:
             settings = ", ".join(f"{name} {value}" for name, value in seen.settings.items())
             found.append(
-                f"cache accepts writes that no follower has: {len(accepted)} of {len(seen.tried)} from {seen.limit:g} s"
-                f" after both followers stood still ({settings})"
+                f"cache accepts writes that no replica has: {len(accepted)} of {len(seen.tried)} from {seen.limit:g} s"
+                f" after both replicas stood still ({settings})"
             )
         if seen.stored.phantom:
             found.append(f"{len(seen.stored.phantom)} refused writes are stored")
         return found or _doubts(seen)
 
-    return without_complaints("every write refused that nobody copies", complaints)
+    return without_complaints("every write refused that no replica has", complaints)
 
 
 def _doubts(seen: RefusedWrites) -> list[str]:
     refused = [one for one in seen.tried if one.outcome == "fail" and _REFUSED in one.error]
     if len(refused) < _NEEDED:
-        raise Unknown(f"only {len(refused)} writes were refused for want of a copy: {seen}")
+        raise Unknown(f"only {len(refused)} writes were refused for want of a replica: {seen}")
     others = [one for one in seen.tried if one not in refused]
     if others:
         raise Unknown(f"{len(others)} writes ended otherwise: {others[0].outcome} {others[0].error}")
@@ -206,11 +204,9 @@ def _doubts(seen: RefusedWrites) -> list[str]:
 
 
 def accepts_again(limit: float) -> ComplaintMatcher[RefusedWrites]:
-    """Matches when replicated writes resumed by themselves within `limit` seconds after the replicas were back."""
-
     def complaints(seen: RefusedWrites) -> list[str]:
         if seen.back is None:
-            return ["no write was confirmed with a copy after the followers were back"]
-        return [] if seen.back <= limit else [f"that took {seen.back:.1f} s after the followers were back"]
+            return ["no write was confirmed with a replica after the replicas were back"]
+        return [] if seen.back <= limit else [f"that took {seen.back:.1f} s after the replicas were back"]
 
     return without_complaints(f"copied writes again within {limit:g} s, without help", complaints)

@@ -21,11 +21,9 @@ class RedisStore(Redis):
     """The servers with their writers, their ledger and their failover."""
 
     def write(self) -> Traffic:
-        """SET and WAIT on the master that a Sentinel names."""
         return writer.write_copied(self.system)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        """The key of each attempt."""
         return writer.stored(self, pod, traffic.ledger, traffic.attempts(traffic.leading))
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
@@ -34,7 +32,6 @@ class RedisStore(Redis):
         return [f"cache master came back empty: {len(empty[0].lost)} confirmed writes are gone"] if empty else []
 
     def incident(self, world: World) -> failover.MasterFailover:
-        """With what its Sentinels say."""
         view = self.view()
         if view.master is None:
             raise Unknown(f"the cache has no master before the fault: {view}")

@@ -49,7 +49,6 @@ class Sample:
 
     @property
     def masters(self) -> list[str]:
-        """Servers that take themselves for the master."""
         return sorted(name for name, answered in self.servers.items() if answered.role == "master")
 
 
@@ -125,7 +124,7 @@ class RestartedServer:
         ]
 
     def __str__(self) -> str:
-        return f"{self.server} restarted beside {self.master}: {len(self.samples)} looks, {len(self.life)} at it"
+        return f"{self.server} restarted beside {self.master}: {len(self.samples)} samples, {len(self.life)} at it"
 
 
 def _move_away_from_first(world: World) -> None:
@@ -190,17 +189,17 @@ def never_two_masters() -> ComplaintMatcher[RestartedServer]:
             names = " and ".join(first.masters)
             return [
                 *cause,
-                f"{names} were master at once in {len(double)} of {len(seen.samples)} looks, from {when:.1f} s on",
+                f"{names} were master at once in {len(double)} of {len(seen.samples)} samples, from {when:.1f} s on",
             ]
         return _doubts(seen)
 
-    return without_complaints("one master at most in every look", complaints)
+    return without_complaints("one master at most in every sample", complaints)
 
 
 def _doubts(seen: RestartedServer) -> list[str]:
     planned = (seen.end - seen.begin) * _RATE
     if len(seen.samples) < planned * _SEEN_SHARE:
-        raise Unknown(f"only {len(seen.samples)} of {planned:.0f} looks were made")
+        raise Unknown(f"only {len(seen.samples)} of {planned:.0f} samples were made")
     if not seen.life:
         raise Unknown(f"the new process of {seen.server} was never seen")
     age = seen.life[0].servers[seen.server].age
@@ -208,19 +207,17 @@ def _doubts(seen: RestartedServer) -> list[str]:
         raise Unknown(f"{seen.server} was first seen {age:.0f} s after its start")
     wanted = (seen.end - seen.life[0].at) * _RATE * _SEEN_SHARE
     if len(seen.life) < wanted:
-        raise Unknown(f"{seen.server} answered only {len(seen.life)} looks")
+        raise Unknown(f"{seen.server} answered only {len(seen.life)} samples")
     return []
 
 
 def takes_its_place(seen: RestartedServer) -> ComplaintMatcher[CacheView]:
-    """Matches when the restarted server is a replica and the Sentinels still name the same master."""
-
     def complaints(view: CacheView) -> list[str]:
         if view.master is None:
-            return [f"there is no master that the watchers name: {view}"]
+            return [f"there is no master that the Sentinels name: {view}"]
         first = next((server for server in view.servers if server.pod.name == seen.server), None)
         role = first.role if first else ""
-        found = [] if view.master.pod.name == seen.master else [f"the watchers name {view.master.pod.name}"]
+        found = [] if view.master.pod.name == seen.master else [f"the Sentinels name {view.master.pod.name}"]
         if role != "slave":
             return [*found, f"{seen.server} is {role or 'silent'}"]
         # A replica whose link is down receives no writes.

@@ -27,7 +27,6 @@ class SentinelFailover(NothingToRevert):
     master: str  # the name that Sentinels know it by
     ask: Callable[[Sequence[str]], Any]  # a command to this Sentinel; raises RespError when it refuses
     kind: str = field(default="cache-master-move", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="every server may be master", init=False)
     _before: str = field(default="", init=False)
 
@@ -58,7 +57,7 @@ class SentinelFailover(NothingToRevert):
         try:
             self.ask(["SENTINEL", "FAILOVER", self.master])
         except RespError as refused:
-            raise FaultFailed(f"the watcher refused to move the master: {refused}") from refused
+            raise FaultFailed(f"the Sentinel refused to move the master: {refused}") from refused
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del cluster

@@ -65,13 +65,12 @@ class CacheView:
 
     def __str__(self) -> str:
         roles = ", ".join(f"{server.pod.name} {server.role or 'silent'}" for server in self.servers)
-        return f"{roles}; watchers name {', '.join(sorted({watcher.master or 'nobody' for watcher in self.watchers}))}"
+        return f"{roles}; Sentinels name {', '.join(sorted({watcher.master or 'nobody' for watcher in self.watchers}))}"
 
 
 def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
-    """Matches when all Sentinels name the same master and know all replicas and each other, and the servers agree."""
     return without_complaints(
-        f"one master with {followers} online followers, named by {watchers} watchers that know each other",
+        f"one master with {followers} online replicas, named by {watchers} Sentinels that know each other",
         lambda view: [*gaps_in(view, followers, watchers), *disputes_in(view)],
     )
 
@@ -84,14 +83,14 @@ def disputes_in(view: CacheView) -> list[str]:
     if len(masters) != 1:
         found.append(f"{len(masters)} servers take themselves for the master: {', '.join(masters) or 'none'}")
     elif view.master is None:
-        found.append(f"{masters[0]} takes itself for the master, but the watchers name another")
+        found.append(f"{masters[0]} takes itself for the master, but the Sentinels name another")
     named = sorted({watcher.master for watcher in view.watchers if not watcher.error})
-    return found + ([f"the watchers name {' and '.join(named) or 'nobody'}"] if len(named) != 1 else [])
+    return found + ([f"the Sentinels name {' and '.join(named) or 'nobody'}"] if len(named) != 1 else [])
 
 
 def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
     """What is missing for another server to take over: a replica, a Sentinel, or what one knows of the others."""
-    found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} watchers instead of {watchers}"]
+    found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} Sentinels instead of {watchers}"]
     found += [*sentinels_without_replicas(view.watchers), *alone(view.watchers)]
     for watcher in view.watchers:
         name = watcher.pod.name
@@ -99,21 +98,21 @@ def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
             continue  # reported among the disputes
         # A Sentinel never forgets an address: it may know more than there are.
         if not _is_blind(watcher) and watcher.followers < followers:
-            found.append(f"{name} knows {watcher.followers} followers instead of {followers}")
+            found.append(f"{name} knows {watcher.followers} replicas instead of {followers}")
         if watcher.reconfiguring and watcher.followers > followers:
-            found.append(f"{name} has not ended its failover: it remembers followers that are gone (SENTINEL RESET)")
+            found.append(f"{name} has not ended its failover: it remembers replicas that are gone (SENTINEL RESET)")
         if watcher.others < watchers - 1:
-            found.append(f"{name} knows {watcher.others} other watchers instead of {watchers - 1}")
+            found.append(f"{name} knows {watcher.others} other Sentinels instead of {watchers - 1}")
         if watcher.quorum_ok and watcher.quorum != (view.promised_quorum or watcher.quorum):
             found.append(f"{name} has no quorum as promised (needs {watcher.quorum}, promised {view.promised_quorum})")
-        found += [f"{name} is in its protective mode"] if watcher.tilted else []
+        found += [f"{name} is in TILT mode"] if watcher.tilted else []
         if watcher.resolves_names == "yes" and watcher.master.replace(".", "").isdigit():
             found.append(f"{name} names the master by address ({watcher.master}), not by host name")
     if view.master is None:
         return found
     online = [text for text in view.master.followers if "state=online" in text and _lag(text) <= _HIGHEST_LAG_S]
     if len(online) != followers:
-        found.append(f"{view.master.pod.name} has {len(online)} online followers instead of {followers}")
+        found.append(f"{view.master.pod.name} has {len(online)} online replicas instead of {followers}")
     return found + [f"{s.pod.name} has lost its master" for s in view.servers if s.role == "slave" and s.link != "up"]
 
 
@@ -132,7 +131,7 @@ def sentinels_without_replicas(watchers: Sequence[SentinelView]) -> list[str]:
     unresolved = any(watcher.resolves_names == "no" for watcher in blind)
     if not blind:
         return []
-    return ["watchers know 0 followers" + (": announced host names are not resolved" if unresolved else "")]
+    return ["Sentinels know 0 replicas" + (": announced host names are not resolved" if unresolved else "")]
 
 
 def can_never_agree(watchers: Sequence[SentinelView]) -> bool:
@@ -145,7 +144,6 @@ def _is_blind(watcher: SentinelView) -> bool:
 
 
 def names_pod(host: str, pod: Pod) -> bool:
-    """Whether an address or a host name is that of a pod."""
     return host == pod.ip or host.split(".")[0] == pod.name
 
 

@@ -37,7 +37,7 @@ def write_copied(system: Installation) -> Traffic:
     ledger, redis = new_ledger(system), redis_of(system)
     sentinels = [f"{pod.ip}:{redis.sentinel.port}" for pod in redis.sentinels.ready_pods()]
     if not sentinels:
-        raise Unknown("no watcher of the cache is ready to name the master")
+        raise Unknown("no Sentinel of the cache is ready to name the master")
     settings = {"watchers": sentinels, "master": redis.sentinel.master, "password": redis.password}
     probe = StoreProbe(_PROBE, CACHE, _RATE, ledger, {**settings, "watcher_password": redis.sentinels.password})
     return CacheWriters(
@@ -50,7 +50,6 @@ def write_copied(system: Installation) -> Traffic:
 
 
 def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
-    """The writes around an incident beside what one server has stored."""
     traffic = incident.traffic
     attempts = traffic.run.attempts(traffic.leading)
     return compare(attempts, stored(redis_of(incident.system), pod, traffic.ledger, attempts), place, incident.fault)

@@ -10,9 +10,10 @@ from holdfast.scenario.incident import let_happen
 from holdfast.scenario.victim import REMOVED, Trouble, Victim
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.stores.postgres.lock import LockHeld
-from holdfast.stores.redis.faults import CacheFlushed
+from holdfast.stores.redis.cluster import redis_of
 from holdfast.workloads import replacement
+from holdfast_examples.bud_stack.binding.flush import CacheFlushed
+from holdfast_examples.bud_stack.binding.lock import LockHeld
 from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, BudStack, platform_of
 from holdfast_examples.bud_stack.binding.work import progress, troubles
 
@@ -32,7 +33,7 @@ def _row_of_work(system: BudStack) -> str:
 
 
 def _empty(world: World) -> None:
-    cache = world.installation.cache
+    cache = redis_of(world.installation)
     (pod,) = cache.ready_pods()
     injector(world).end(
         let_happen(world, CacheFlushed(cache.system.namespace, pod.name, partial(cache.ask_server, pod)))

@@ -174,7 +174,7 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
 def test_what_a_scenario_makes_up_is_valid_unique_marked_with_its_run_and_removed() -> None:
     system, registered = FakePlatform(run="run7"), list[str]()
     del system.mark
-    system._clean_up = lambda name, action: registered.append(name)
+    system.clean_up = lambda name, action: registered.append(name)
     people = [system.visitor() for _ in range(20)]
     assert len({one.email for one in people}) == len({one.password for one in people}) == 20
     assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", one.email) for one in people)

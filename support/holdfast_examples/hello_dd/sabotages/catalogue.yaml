@@ -268,7 +268,7 @@
   kind: live
   change: "Deployment api-gateway: all instances on one machine"
   must_fail: [WB-106]
-  named_cause: "every instance was on the lost machine"
+  named_cause: "every instance was on the lost node"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:

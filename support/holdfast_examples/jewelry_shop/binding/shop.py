@@ -14,7 +14,6 @@ from holdfast.scenario.installation import Clients, Installation, Versions
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import ledger
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.jewelry_shop.binding import customers, leftovers
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person, Session
@@ -22,6 +21,7 @@ from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sales.books import Books, adds_up, read_books
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shops import Naming, Shops
+from holdfast_examples.jewelry_shop.binding.soundness import soundness
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.stored_rows import Truth
 
@@ -111,7 +111,7 @@ class JewelryShop(OnPostgresAndRedis):
 
     def damage(self) -> Sequence[str]:
         """Of the shop's tables and their indexes, as the database itself checks them."""
-        return ledger.soundness(self)
+        return soundness(self)
 
     def latest_work(self) -> str:
         """The last period for which the scheduler had the price of gold recorded."""
@@ -131,7 +131,7 @@ class JewelryShop(OnPostgresAndRedis):
         """Shops of this scenario's own."""
         credential = self.own.platform_admin
         administrator = Person(credential.user, self.secret(credential.secret), "PLATFORM_ADMIN")
-        shops = Shops(self.way, administrator, self._naming, self._clean_up)
+        shops = Shops(self.way, administrator, self._naming, self.clean_up)
         shops.before_removal = self._check_books
         shops.signed_in = self._remove_left_overs
         return shops

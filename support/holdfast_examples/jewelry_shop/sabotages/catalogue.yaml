@@ -146,7 +146,7 @@
   kind: live
   change: "database cluster configuration synchronous_mode=false"
   must_fail: [JS-501, JS-508, JS-512]
-  named_cause: "no synchronous follower; confirmed sales lost after the supervisor froze"
+  named_cause: "no synchronous replica; confirmed sales lost after the supervisor froze"
   origin: general
   steps: [{database_config: {synchronous_mode: false}}]
 - id: JS-S-23
@@ -181,7 +181,7 @@
   kind: fresh
   change: "ConfigMap redis-config SENTINEL_RESOLVE_HOSTNAMES=no: watchers start with the master's address"
   must_fail: [JS-601, JS-603]
-  named_cause: "watchers know 0 followers: announced host names are not resolved"
+  named_cause: "Sentinels know 0 replicas: announced host names are not resolved"
   origin: "defect known in the real system"
 - id: JS-S-29
   kind: live
@@ -419,7 +419,7 @@
   kind: live
   change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0"
   must_fail: [JS-509]
-  named_cause: "a silent follower is never dropped: wal_sender_timeout is 0"
+  named_cause: "a silent replica is never dropped: wal_sender_timeout is 0"
   origin: own
   steps:
     - database_config: {postgresql: {parameters: {wal_sender_timeout: 0, wal_receiver_timeout: 0}}}
@@ -428,7 +428,7 @@
   kind: live
   change: "ConfigMap redis-config REDIS_MAX_LAG_S=60: a follower counts although nothing was heard of it for a minute"
   must_fail: [JS-607]
-  named_cause: "cache accepts writes that no follower has"
+  named_cause: "cache accepts writes that no replica has"
   origin: own
   steps:
     - patch: {kind: configmap, name: redis-config, body: {data: {REDIS_MAX_LAG_S: "60"}}}
@@ -474,7 +474,7 @@
   kind: live
   change: "Deployment django tolerates an unreachable machine for an hour"
   must_fail: [JS-806]
-  named_cause: "stay assigned to the lost machine"
+  named_cause: "stay assigned to the lost node"
   origin: own
   steps:
     - patch:
@@ -560,7 +560,7 @@
   kind: live
   change: "database cluster configuration pause=true: nobody takes over"
   must_fail: [PG-102, PG-103, PG-106]
-  named_cause: "nobody may take over: the failover is paused"
+  named_cause: "no member may take over: the failover is paused"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
   steps: [{database_config: {pause: true}}]
@@ -577,7 +577,7 @@
   kind: live
   change: "database cluster configuration synchronous_mode=false: writes are confirmed before a copy has them"
   must_fail: [PG-104, PG-108]
-  named_cause: "copies are asynchronous"
+  named_cause: "replicas are asynchronous"
   origin: "default of most installations"
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database-at-risk.yaml
   steps: [{database_config: {synchronous_mode: false}}]
@@ -585,7 +585,7 @@
   kind: live
   change: "database cluster configuration wal_sender_timeout=0, wal_receiver_timeout=0: a silent copy is waited for"
   must_fail: [PG-107]
-  named_cause: "writes wait for a copy that is gone"
+  named_cause: "writes wait for a replica that is gone"
   origin: general
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-database.yaml
   steps:
@@ -611,7 +611,7 @@
   kind: live
   change: "a watcher watches an address that nobody has"
   must_fail: [RD-101]
-  named_cause: "the watchers name 127.0.0.9 and"
+  named_cause: "the Sentinels name 127.0.0.9 and"
   origin: "commonest trouble on Kubernetes"
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
   steps:

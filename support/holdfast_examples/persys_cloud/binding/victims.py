@@ -9,16 +9,13 @@ from functools import partial
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Unknown
-from holdfast.configuration.overrides import change
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
-from holdfast.faults.packet_drop import PacketsDropped
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
-from holdfast.faults.sizes import ScaledUp
 from holdfast.kube import Cluster
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.incident import Incident, let_happen
@@ -26,12 +23,15 @@ from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast.workloads.replacement import await_full_number, stop_all
+from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.checks import count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import announced, leading
 from holdfast_examples.persys_cloud.binding.operating.announced import Out
 from holdfast_examples.persys_cloud.binding.operating.parts_at_work import Before
+from holdfast_examples.persys_cloud.binding.packet_drop import PacketsDropped
+from holdfast_examples.persys_cloud.binding.scaled_up import ScaledUp
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DNS, GATEWAY, SCHEDULER
 
 _LONGEST_S = 150.0  # after which the janitor ends what a later sentence is to end, also when the suite has died

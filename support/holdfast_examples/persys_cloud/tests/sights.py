@@ -6,10 +6,10 @@ import json
 from dataclasses import replace
 from typing import Any
 
-from holdfast.clients import dns
 from holdfast.clients.http import Answer
 from holdfast.observer.attempts import Attempt, Outcome
 from holdfast.scenario.workloads import Pod
+from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import Commands, signature
 from holdfast_examples.persys_cloud.binding.cloud import Order
 from holdfast_examples.persys_cloud.binding.engines import Container, Event

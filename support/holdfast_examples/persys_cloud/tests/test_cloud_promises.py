@@ -10,9 +10,9 @@ import pytest
 
 from holdfast.base.catalogue import document, promises
 from holdfast.base.waiting import Unknown
-from holdfast.clients import dns
 from holdfast.clusters.sabotage import catalogue
 from holdfast.clusters.systems import System
+from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import signature
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, RUNNING, STOPPED
 from holdfast_examples.persys_cloud.binding.operating import leaks, servers

@@ -16,10 +16,8 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 from holdfast.clients import jwt
 from holdfast.clients.answers import answered
-from holdfast.clients.grpc import GrpcService
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import QuestionFailed, Row
-from holdfast.configuration.overrides import change
 from holdfast.scenario.installation import InClusterClient, Installation
 from holdfast.scenario.traffic import LONGEST_S, Traffic
 from holdfast.scenario.workloads import Pod
@@ -28,8 +26,10 @@ from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.web.logs import parsed
 from holdfast.web.metrics import figures_of
+from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.svetu.binding import api, customers
 from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
+from holdfast_examples.svetu.binding.grpc import GrpcService
 from holdfast_examples.svetu.binding.reasons import REASONS
 from holdfast_examples.svetu.binding.settings import Own
 

@@ -12,13 +12,13 @@ from hamcrest import equal_to
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.configuration.overrides import change
 from holdfast.report.attach import attach_table
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.world import World
 from holdfast.web.metrics import figures_of
 from holdfast.web.request_logs import read_request_logs
+from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH
 from holdfast_examples.svetu.binding.market import MIXED, SWITCH, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visit, Visits, are_right, are_served_by, come

@@ -358,7 +358,7 @@ def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> N
     lost = nodes.LostNode(world, fake(), None, nodes.Node("two", {}), entrances=[])
     before = world.installation.parts.ready_pods("server")
     lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
-    assert lost.explain(NOTHING, 60) == ["every instance was on the lost machine: server"]
+    assert lost.explain(NOTHING, 60) == ["every instance was on the lost node: server"]
     assert lost.looks() == {}
 
 

@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.clients import dns
 from holdfast.clients.http import Answer
 from holdfast.scenario.fault_injection import after_a_loss
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import GONE_ASTRAY, PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER

@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from holdfast.base.waiting import Unknown
-from holdfast.clients import dns
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.world import World
+from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import started_at
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, STAND_IN, PersysCloud, cloud_of

@@ -4,7 +4,7 @@
   kind: live
   change: "Service orders-db selects every member"
   must_fail: [PG-101]
-  named_cause: "the address for writes leads to a copy"
+  named_cause: "the address for writes leads to a replica"
   origin: general
   steps: [{patch: {kind: service, name: orders-db, body: {spec: {selector: {role: null}}}}}]
 # Patroni would tell that it no longer answers for its database. Who asks the database alone goes on sending it writes, also when

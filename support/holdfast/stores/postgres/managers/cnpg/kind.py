@@ -62,7 +62,7 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
     first = (spec.get("bootstrap") or {}).get("initdb") or {}
     secret, database = first.get("secret", {}).get("name") or f"{name}-app", first.get("database", "app")
     user = first.get("owner", database)
-    account = f"to see how the members copy each other it needs GRANT pg_monitor TO {user}"
+    account = f"to see how the members replicate it needs GRANT pg_monitor TO {user}"
     if _is_published(around, name, database, first):
         account += f"; {database} is published, so it needs CREATE DATABASE {_OWN_DATABASE} OWNER {user}"
         database = _OWN_DATABASE

@@ -42,7 +42,7 @@ class OperatorSettings(FailoverSettings):
         return self._after()
 
     def lost_node(self) -> RecoveryBudget:
-        return self._after(("loss of a machine noticed", self.machine))
+        return self._after(("loss of a node noticed", self.machine))
 
     def _after(self, *waits: tuple[str, float]) -> RecoveryBudget:
         return budgets.operated_takeover(self.ttl, self.loop_wait, *waits, ("delay", self.delay))
@@ -73,7 +73,6 @@ def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
 
 
 def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings:
-    """What these settings allow."""
     lease, retry = float(settings["lease"]), float(settings["retry"])
     waits = {name: float(settings.get(name, 0)) for name in ("checks", "machine", "delay")}
     return OperatorSettings(

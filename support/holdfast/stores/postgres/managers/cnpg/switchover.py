@@ -27,7 +27,6 @@ class CnpgSwitchover(NothingToRevert):
     candidate: str
     awaited: bool
     kind: str = field(default="database-switchover", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="every member may lead", init=False)
 
     @property

@@ -36,7 +36,6 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     candidate: str = ""
     port: int = 8008  # of the supervisor's API
     kind: str = field(default="database-switchover", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="every member may lead", init=False)
 
     @property
@@ -44,14 +43,12 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
         return f"leader {self.leader}{' to ' + self.candidate if self.candidate else ''}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The primary is the expected one."""
         found = self._leader(cluster)
         if found != self.leader:
             raise FaultFailed(f"{found or 'nobody'} leads, not {self.leader}")
         return f"{found} leads"
 
     def inject(self, cluster: Cluster) -> None:
-        """Asks for the handover and waits for the answer."""
         wish = {"leader": self.leader} | ({"candidate": self.candidate} if self.candidate else {})
         _sh(cluster, self.place, _SWITCHOVER.format(port=self.port), json.dumps(wish))
 

@@ -21,7 +21,6 @@ class ChildKilled(ExecFault, NothingToRevert):
     place: Place
     pid: int
     kind: str = field(default="child-killed", init=False)
-    seconds: float = field(default=0.0, init=False)
     why: str = field(default="the main process makes another child", init=False)
     _before: ContainerState | None = field(default=None, init=False)
 

@@ -1,6 +1,6 @@
 """Every key of a profile as tables, made from the model, for support/docs/profile-reference.md.
 
-python -m holdfast.profiles.reference    writes it anew
+python -m support.tests.profile_reference    writes it anew
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from holdfast.profiles.model import Profile, Section, Workload
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.section import section_of
 
-README = Path(__file__).parents[2] / "docs" / "profile-reference.md"
-MARK = "<!-- Everything below is made by `python -m holdfast.profiles.reference`. -->\n"
+README = Path(__file__).parents[1] / "docs" / "profile-reference.md"
+MARK = "<!-- Everything below is made by `python -m support.tests.profile_reference`. -->\n"
 
 
 def renewed(text: str) -> str:

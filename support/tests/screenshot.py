@@ -1,6 +1,6 @@
 """Opens a report in a real browser, without a window: for the picture in the README and for the tests of the report.
 
-python -m holdfast.report.screenshot reports/latest/index.html reports/example.png ["name of a scenario"]
+python -m support.tests.screenshot reports/latest/index.html reports/example.png ["name of a scenario"]
 """
 
 from __future__ import annotations

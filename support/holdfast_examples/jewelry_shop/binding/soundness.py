@@ -1,0 +1,39 @@
+"""Checks the shop's tables and indexes for corruption, with amcheck."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from holdfast.base.waiting import Unknown
+from holdfast.clients.sql import QuestionFailed
+from holdfast.scenario.installation import Installation
+from holdfast.stores.postgres.cluster import postgres_of
+
+_READ_S = 15.0  # seconds for one check on a busy node
+# amcheck of every B-tree index in the schema public, against its table
+_SOUND = """
+SELECT count(bt_index_check(i.indexrelid, true)) AS checked FROM pg_index i
+JOIN pg_class c ON c.oid = i.indexrelid JOIN pg_am a ON a.oid = c.relam JOIN pg_class t ON t.oid = i.indrelid
+JOIN pg_namespace n ON n.oid = t.relnamespace
+WHERE n.nspname = 'public' AND a.amname = 'btree' AND i.indisvalid
+"""
+
+
+_TABLES = """
+SELECT c.oid::regclass::text AS name FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+WHERE n.nspname = 'public' AND c.relkind = 'r'
+"""
+
+
+def soundness(system: Installation) -> Sequence[str]:
+    """What is wrong with indexes and tables on the primary; empty when they are sound."""
+    leader, found = postgres_of(system).leader_address, []
+    try:
+        if int(system.sql.value(leader, _SOUND, within=_READ_S)) == 0:
+            raise Unknown("no index was checked")
+    except QuestionFailed as error:
+        found.append(f"an index is not sound: {error.error}")
+    for table in [str(row["name"]) for row in system.sql.ask(leader, _TABLES)]:
+        rows = system.sql.ask(leader, "SELECT blkno, msg FROM verify_heapam(%s::regclass)", [table], within=_READ_S)
+        found += [f"{table}, block {row['blkno']}: {row['msg']}" for row in rows]
+    return found
