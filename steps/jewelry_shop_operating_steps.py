@@ -6,7 +6,6 @@ from holdfast.base.expect import expect
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores.postgres import replication_at_rest
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.redis import durability
 from holdfast_examples.jewelry_shop.binding import (
@@ -17,7 +16,7 @@ from holdfast_examples.jewelry_shop.binding import (
     logged_day,
     said_in_outage,
 )
-from holdfast_examples.jewelry_shop.binding.sales import baskets, exports, selling
+from holdfast_examples.jewelry_shop.binding.sales import basket_place, baskets, exports, selling, visibility
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in import kept_session, web_session
 
@@ -49,8 +48,8 @@ def salesperson_parks_basket(context: BehaveContext) -> None:
 @then("the basket is found on the leading cache server")
 def basket_is_on_leader(context: BehaveContext) -> None:
     """The name by which the cache is known leads to the leader, and the basket is there."""
-    where = durability.find_on_master(context.world.installation, context.world.things.get(durability.Value))
-    expect(where, durability.lies_on_the_master("basket"), "A parked basket is not on the leading cache server")
+    where = basket_place.find_on_master(context.world.installation, context.world.things.get(durability.Value))
+    expect(where, basket_place.lies_on_the_master("basket"), "A parked basket is not on the leading cache server")
 
 
 @given("a parked basket is kept on every cache server")
@@ -63,7 +62,7 @@ def basket_is_on_every_server(context: BehaveContext) -> None:
 def sale_is_on_both_copies(context: BehaveContext, limit: Duration) -> None:
     """The confirmed sale is read in each copy of the database, in time."""
     sale, jewelry = context.world.things.get(selling.Selling), context.world.installation
-    matcher, reason = replication_at_rest.is_visible_on(2), "A sale is not in every copy of the database"
+    matcher, reason = visibility.is_visible_on(2), "A sale is not in every copy of the database"
     context.world.eventually(lambda _: selling.copies_of(jewelry, sale), matcher, limit, reason)
 
 

@@ -181,6 +181,7 @@ _RENAMED = {
     "WaysCut": "PacketsDropped",
     "open_fault_desk": "open_fault_session",
 }
+_SALES = "holdfast_examples.jewelry_shop.binding.sales"
 # "old module:name" -> "module:name", for what has left its module.
 _MOVED: dict[str, str] = {
     "components.postgres.failover:Failover": "holdfast.stores.postgres.failover:PostgresFailover",
@@ -191,6 +192,9 @@ _MOVED: dict[str, str] = {
     "components.postgres.ledger:keeps_what_was_confirmed": "holdfast.stores.ledger:keeps_what_was_confirmed",
     "components.postgres.cluster:Postgres": "holdfast.stores.postgres.kind:PostgresStore",
     "components.redis.cluster:Redis": "holdfast.stores.redis.kind:RedisStore",
+    "components.redis.durability:find_on_master": f"{_SALES}.basket_place:find_on_master",
+    "components.redis.durability:lies_on_the_master": f"{_SALES}.basket_place:lies_on_the_master",
+    "components.postgres.replication_at_rest:is_visible_on": f"{_SALES}.visibility:is_visible_on",
     "components.stores:WRITERS": "support:WRITERS",
 }
 WRITERS = {"database": lambda system: system.database.write(), "cache": lambda system: system.cache.write()}

@@ -21,18 +21,7 @@ _NEWEST = "SELECT 1 AS found FROM {table} WHERE ledger_id = %s AND client = %s A
 _DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 'recovery_min_apply_delay'"
 
 
-@dataclass(frozen=True, slots=True)
-class ReplicaVisibility:
-    """On which replicas a stored row is visible."""
-
-    followers: Sequence[str]
-    have_it: Sequence[str]
-
-    def __str__(self) -> str:
-        return f"visible on {len(self.have_it)} of {len(self.followers)}: {', '.join(self.have_it) or 'none'}"
-
-
-def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bool:
+def finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bool:
     """A replica that lags far does not even have the table yet."""
     try:
         return bool(system.sql.ask(pod.ip, query, list(parameters)))
@@ -40,19 +29,6 @@ def _finds(system: Installation, pod: Pod, query: str, *parameters: object) -> b
         if error.sqlstate != _NO_TABLE:
             raise
         return False
-
-
-def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
-    pods = postgres_of(system).followers()
-    found = [pod.name for pod in pods if _finds(system, pod, query, *parameters)]
-    return ReplicaVisibility([pod.name for pod in pods], found)
-
-
-def is_visible_on(number: int) -> ComplaintMatcher[ReplicaVisibility]:
-    def complaints(copies: ReplicaVisibility) -> list[str]:
-        return [] if len(copies.followers) == len(copies.have_it) == number else [str(copies)]
-
-    return without_complaints(f"visible on {number} replicas", complaints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +62,7 @@ def behind(system: Installation, ledger: str, newest: Attempt) -> list[str]:
     least = postgres_of(system).entry.least - 1
     found = [] if len(pods) >= least else [f"{len(pods)} replicas instead of {least}"]
     for pod in pods:
-        if not _finds(system, pod, question, ledger, newest.probe, newest.seq):
+        if not finds(system, pod, question, ledger, newest.probe, newest.seq):
             delay = float(system.sql.value(pod.ip, _DELAY))
             found.append(f"{pod.name} is {delay:g} s behind, as it is set" if delay else f"{pod.name} is behind")
     return found

@@ -65,10 +65,10 @@ class DirectValueClient:
     def put(self, world: World, value: Value, seconds: int) -> None:
         """Written to the master; it ends by itself."""
         cache = redis_of(world.installation)
-        cache.ask_server(_master(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
+        cache.ask_server(master_of(cache.view()), ["SET", value.name, value.content, "EX", str(seconds)])
 
     def show(self, world: World, value: Value) -> ValueReading:
-        master = _master(redis_of(world.installation).view())
+        master = master_of(redis_of(world.installation).view())
         return replace(_on_server(world.installation, self, master, value), place=self.place)
 
     def plain(self, stored: str) -> str:
@@ -181,7 +181,7 @@ def lose_every_server(world: World) -> ServerLosses:
     """The master crashes and returns; then each server is deleted by force, the next when the one before is back."""
     refuse_loss(world, redis_of(world.installation))
     kept, view = world.things.get(KeptValue), redis_of(world.installation).view()
-    losses = [_lose(world, kept, _master(view).name, "crashed")]
+    losses = [_lose(world, kept, master_of(view).name, "crashed")]
     for name in sorted(server.pod.name for server in view.servers):
         if losses[-1].back is None or losses[-1].emptied:
             break  # the promise is broken already; another loss would hide how
@@ -249,7 +249,7 @@ def _on_server(system: Installation, keeper: ValueClient, pod: Pod, value: Value
     return ValueReading(pod.name, content, int(left) / 1000, before, SYSTEM_CLOCK.now())
 
 
-def _master(view: CacheView) -> Pod:
+def master_of(view: CacheView) -> Pod:
     if view.master is None:
         raise Unknown(f"there is no master: {view}")
     return view.master.pod
@@ -309,37 +309,3 @@ def show_the_value() -> ComplaintMatcher[ServerLosses]:
 
 def _risen(earlier: float, later: float) -> str:
     return f"its lifetime rose from {earlier:.0f} s to {later:.0f} s" if later > earlier else ""
-
-
-@dataclass(frozen=True, slots=True)
-class ValuePlace:
-    """Where a value was found, and what the master's host name resolves to."""
-
-    master: str  # the pod that the Sentinels name
-    name: str  # the host name by which they name it
-    same_server: bool  # whether name and pod are the same server process
-    has_value: bool
-
-    def __str__(self) -> str:
-        return f"{self.name} -> {self.master or 'nobody'}"
-
-
-def find_on_master(system: Installation, value: Value) -> ValuePlace:
-    """Looks for the value on the server behind the master's host name. Raises Unknown when there is no master."""
-    view = redis_of(system).view()
-    pod, name = _master(view), view.watchers[0].master
-    try:
-        by_name, by_address = redis_of(system).process_at(name), redis_of(system).process_at(pod.ip)
-    except (ObserverError, RespError) as error:
-        raise Unknown(f"the master {name} could not be asked: {error}") from error
-    return ValuePlace(pod.name, name, by_name == by_address, bool(redis_of(system).keys_of(pod, f"*{value.name}*")))
-
-
-def lies_on_the_master(word: str) -> ComplaintMatcher[ValuePlace]:
-    """Matches when the name of the master leads to it, and the value is there; `word`: what it is to its owner."""
-
-    def complaints(where: ValuePlace) -> list[str]:
-        found = [] if where.same_server else [f"the name {where.name} does not lead to {where.master}"]
-        return found if where.has_value else [*found, f"the {word} is not on {where.master}"]
-
-    return without_complaints(f"the {word} on the server that the master's name leads to", complaints)

@@ -21,12 +21,18 @@ from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.installation import Versions
 from holdfast.stores import ledger
 from holdfast.stores.postgres import replication_at_rest
-from holdfast.stores.redis import durability
 from holdfast.web import request_logs
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding import following
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person
-from holdfast_examples.jewelry_shop.binding.sales import books, concurrent_sales, opening, selling
+from holdfast_examples.jewelry_shop.binding.sales import (
+    basket_place,
+    books,
+    concurrent_sales,
+    opening,
+    selling,
+    visibility,
+)
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 from holdfast_examples.jewelry_shop.binding.tenants import isolation
 
@@ -221,10 +227,10 @@ CASES: dict[str, Callable[[], Case]] = {
         (comparison.Compared("x", ["1 unapplied migration: sales.0003_receipts"]), "1 unapplied migration: sales.0003"),
     ),
     "copies": lambda: Case(
-        replication_at_rest.is_visible_on(2),
-        replication_at_rest.ReplicaVisibility(["a", "b"], ["a", "b"]),
-        (replication_at_rest.ReplicaVisibility(["a", "b"], ["a"]), "visible on 1 of 2"),
-        (replication_at_rest.ReplicaVisibility(["a"], ["a"]), "visible on 1 of 1"),
+        visibility.is_visible_on(2),
+        visibility.ReplicaVisibility(["a", "b"], ["a", "b"]),
+        (visibility.ReplicaVisibility(["a", "b"], ["a"]), "visible on 1 of 2"),
+        (visibility.ReplicaVisibility(["a"], ["a"]), "visible on 1 of 1"),
     ),
     "read-only followers": lambda: Case(
         replication_at_rest.are_refused_as_read_only(),
@@ -233,10 +239,10 @@ CASES: dict[str, Callable[[], Case]] = {
         (replication_at_rest.WriteAttempts([("db-1", "42501")]), "refused with 42501"),
     ),
     "basket": lambda: Case(
-        durability.lies_on_the_master("basket"),
-        durability.ValuePlace("redis-0", "redis-0.x", True, True),
-        (durability.ValuePlace("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
-        (durability.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
+        basket_place.lies_on_the_master("basket"),
+        basket_place.ValuePlace("redis-0", "redis-0.x", True, True),
+        (basket_place.ValuePlace("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
+        (basket_place.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
     ),
     "ledger": lambda: Case(
         ledger.keeps_every_confirmed_write(1, what="sales"),

@@ -18,9 +18,9 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared, differences
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import replication_at_rest
-from holdfast.stores.postgres.replication_at_rest import ReplicaVisibility
 from holdfast_examples.common.binding.sales import Remaining, Sale, leaves
+from holdfast_examples.jewelry_shop.binding.sales import visibility
+from holdfast_examples.jewelry_shop.binding.sales.visibility import ReplicaVisibility
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
@@ -74,7 +74,7 @@ def number_of(system: JewelryShop, selling: Selling) -> Compared:
 def copies_of(system: Installation, selling: Selling) -> ReplicaVisibility:
     """On which followers a confirmed sale is visible. Raises Broken when it was not confirmed at all."""
     expect(selling.answer, answered(201), "The sale was not confirmed")
-    return replication_at_rest.copies_of(system, "SELECT id FROM sales WHERE id = %s", selling.answer.told("id"))
+    return visibility.copies_of(system, "SELECT id FROM sales WHERE id = %s", selling.answer.told("id"))
 
 
 def remaining(system: JewelryShop, store: Store, piece: Piece) -> Remaining:
