@@ -15,7 +15,7 @@ from typing import Any
 
 from holdfast import cluster_commands
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import default_example, feature_dirs, workspace_dir
+from holdfast.base.paths import default_example, feature_dirs, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters.commands import CommandFailed
 from holdfast.clusters.optional import ADDABLE
@@ -134,11 +134,14 @@ def _profile(options: argparse.Namespace) -> int:
 
 def _steps(options: argparse.Namespace) -> int:
     from holdfast.profiles import profile_names
+    from holdfast.profiles.systems import SYSTEMS
     from holdfast.runner import workspace
 
     formatter = "holdfast.runner.step_catalogue:StepCatalogue"
     words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
-    words += map(str, feature_dirs())
+    # A team gets what fits its profile, unless it asks for a system by name.
+    if workspace_dir() == shipped_dir() or any(word in SYSTEMS for word in options.about):
+        words += map(str, feature_dirs())
     words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
     command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
     told = subprocess.run(

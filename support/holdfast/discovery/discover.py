@@ -19,7 +19,7 @@ from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles.stores import KINDS
 
 _SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
-_HEAD = "# Written by `holdfast discover`. Change what is wrong. Every key: support/docs/profile-reference.md"
+_HEAD = "# Written by `holdfast discover`. Change what is wrong. Every key: profile-reference.md in the manual."
 
 _UNKNOWN = ExitCode.UNKNOWN_SYSTEM
 _WIDTH = 120  # columns up to which an entry stands on one line

@@ -6,11 +6,13 @@ import inspect
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import filterfalse
+from pathlib import Path
 from typing import Any
 
 from behave.formatter.steps import StepsUsageFormatter
 from behave.matchers import ParseMatcher
 
+from holdfast.base.paths import shipped_dir
 from holdfast.runner.grammar import successor
 from holdfast.runner.vocabulary import all_victims, closed_lists
 
@@ -47,10 +49,17 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
 
 
 def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
-    example = f"e.g. {kind.title()} {used[0].name}  ({used[0].location})" if used else "(no feature uses it)"
+    example = f"e.g. {kind.title()} {used[0].name}  ({_where(used[0])})" if used else "(no feature uses it)"
     about = inspect.getdoc(definition.func) or ""
     lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
     return "\n".join([*lines, f"    {example}", "", ""])
+
+
+def _where(step: Any) -> str:
+    """File and line; a shipped feature as a command line names it, wherever it is installed."""
+    file = Path(step.location.filename).resolve()
+    shown = file.relative_to(shipped_dir()) if file.is_relative_to(shipped_dir()) else step.location.filename
+    return f"{shown}:{step.location.line}"
 
 
 def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:

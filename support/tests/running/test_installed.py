@@ -139,6 +139,12 @@ def test_rights_include_those_for_faults(run: Command) -> None:
     assert "pods/eviction" in run("holdfast rights --profile notes")[1]
 
 
+def test_a_team_is_shown_the_steps_that_fit_its_profile(run: Command, team: Path) -> None:
+    text = run("holdfast steps")[1]
+    assert ("a ring costs" in text, "(features/web/" in text, "jewelry" in text) == (True, True, False), text
+    assert "(features/svetu/" in run("holdfast steps svetu")[1]
+
+
 def test_plain_behave_takes_the_promised_features_beside_the_teams(run: Command, team: Path) -> None:
     code, text = run("behave --dry-run --tags @smoke")
     features = [line for line in text.splitlines() if line.startswith("Feature:")]
