@@ -19,6 +19,7 @@ from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.subjects import runs_for
+from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
 from holdfast.scenario.victim import Victim
 
@@ -28,7 +29,8 @@ _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
     """A line with the reason and the remedy for each such step of these scenarios."""
     subjects = cache(partial(_subjects, vocabulary.readable(profile_names())))
-    steps = [(step, subjects(str(one.feature.filename))) for one in scenarios for step in one.all_steps]
+    running = ((one, [of for of in subjects(str(one.feature.filename)) if not of.skips(one)]) for one in scenarios)
+    steps = [(step, of) for one, of in running for step in one.all_steps]
     definitions = [(step, of, known.find_step_definition(step)) for step, of in steps if of]
     check = _Check(vocabulary.registered())
     found = [line for step, of, definition in definitions if definition for line in check.lines(step, definition, of)]
@@ -48,6 +50,11 @@ class _Subject:
         self.title, self.systems, self.profile = title, systems, profile
         scope = Scope([profile], ()) if profile else replace(vocabulary.registered(), systems=())
         self.words = vocabulary.words_by_owner(scope)[""]
+
+    def skips(self, scenario: Any) -> bool:
+        """Whether the profile lacks what a @needs tag of the scenario names: its steps may then speak of that."""
+        words = (need.name.removeprefix("needs.") for need in needs(map(str, scenario.effective_tags)))
+        return self.profile is not None and any(map(self.profile.lacking, words))
 
     def lacks(self, sentence: str) -> str:
         """The kind of store or the website that a general step names, if the profile has none of those named."""

@@ -197,7 +197,11 @@ def parts(system: str = "") -> dict[str, str]:
 
 
 def _parts(scope: Scope) -> dict[str, str]:
-    return {name: name for name in (*scope.stores, *(entry for one in scope.profiles for entry in one.entries))}
+    # General features name a store's companions after its noun, whatever the profile calls the store.
+    sections = [KINDS[key].section for key in scope.kinds]
+    companions = [f"{one.noun} {word}" for one in sections for word in one.companion_keys.values()]
+    names = [*scope.stores, *(companions if scope.stores else ())]
+    return {name: name for name in (*names, *(entry for one in scope.profiles for entry in one.entries))}
 
 
 def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
@@ -249,6 +253,12 @@ def register(scope: Scope | None = None) -> None:
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
     behave.register_type(Duration=_duration, Count=_count, Percent=_percent)
+
+
+def register_meanwhile() -> None:
+    """For steps that are defined before `load`, or under another runner; `load` still does its work afterwards."""
+    register()
+    _STATE.scope = None
 
 
 def registered() -> Scope:

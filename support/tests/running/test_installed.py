@@ -135,6 +135,22 @@ def test_commands_work_in_an_empty_folder(run: Command, line: str, code: int, to
     assert (ended, told in text) == (code, True), text[-2000:]
 
 
+@pytest.mark.parametrize("profile", ["sentinel", "patroni", "cnpg", "notes"])
+def test_the_general_features_need_no_word_of_an_example(run: Command, profile: str) -> None:
+    ended, text = run(f"holdfast test --dry-run --profile {profile}")
+    assert (ended, "All sentences exist." in text) == (ExitCode.OK, True), text[-2000:]
+
+
+def test_what_a_minimal_profile_lacks_is_skipped_and_refuses_no_run(run: Command, tmp_path: Path) -> None:
+    (tmp_path / "holdfast.yaml").write_text(
+        PROFILE.replace("[web]", "[web, postgres, database, redis]")
+        + "redis: {sessions: {statefulset: redis, replicas: 1}}\n"
+        + "postgres: {orders: {statefulset: db, replicas: 1, service: db, account: {secret: db/password, user: u}}}\n"
+    )
+    ended, text = run("holdfast test --dry-run")
+    assert (ended, "All sentences exist." in text) == (ExitCode.OK, True), text[-2000:]
+
+
 def test_rights_include_those_for_faults(run: Command) -> None:
     assert "pods/eviction" in run("holdfast rights --profile notes")[1]
 
