@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any, Protocol, TypeVar
 
 import behave
+from behave.matchers import ParseMatcher
 
 Step = TypeVar("Step", bound=Callable[..., None])
 
@@ -50,6 +51,11 @@ def _declared(
     keyword: Callable[[str], Decorator], sentence: str, formerly: str | Sequence[str], *, disruptive: bool
 ) -> Decorator:
     former = [formerly] if isinstance(formerly, str) else formerly
+
+    if ":" in sentence and "Duration" not in ParseMatcher.TYPE_REGISTRY:
+        from holdfast.runner import vocabulary  # slow to import
+
+        vocabulary.register_meanwhile()
 
     def declare(step: Step) -> Step:
         if disruptive:

@@ -108,7 +108,7 @@ def test_who_starts_behave_elsewhere_is_told_where() -> None:
         command, cwd=project_dir() / "features", capture_output=True, text=True, timeout=60, check=False
     )
     assert ended.returncode == ExitCode.USAGE
-    assert f"Run it in {project_dir()}." in ended.stderr
+    assert f"Run it in {project_dir()}," in ended.stderr
 
 
 def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Path) -> None:
