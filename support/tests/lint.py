@@ -127,7 +127,9 @@ class _Check:
     def _name(self, scenario: Any) -> Iterator[Finding]:
         if len(scenario.name.split()) < _NAME_WORDS:
             yield self._found(scenario.line, f"say in a sentence of {_NAME_WORDS} words or more what comes out")
-        before = self.names.setdefault(scenario.name, f"{self.where}:{scenario.line}")
+        # features/database stands in for a store's own folder, so that --name selects the same scenario in either.
+        name = f"{scenario.name} of any database" if "features/database/" in self.where else scenario.name
+        before = self.names.setdefault(name, f"{self.where}:{scenario.line}")
         if before != f"{self.where}:{scenario.line}":
             yield self._found(scenario.line, f"has the same name as {before}")
 

@@ -91,11 +91,16 @@ def without_results(words: str) -> None:
         write_page(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(words)}\n")
 
 
+def promises_in(results: Path) -> dict[str, Promise]:
+    """The catalogue, and each of a user's own scenarios in these results as a promise."""
+    own = {one.own: Promise(one.own, one.name, one.feature, "none") for one in read_results(results) if one.own}
+    return own | dict(promises())
+
+
 def build_report(run_dir: Path, verdict: Verdict) -> Path:
     """Renders the report of a run with its first page."""
     results = run_dir / "results"
-    known = {one.own: Promise(one.own, one.name, one.feature, "none") for one in read_results(results) if one.own}
-    known |= promises()
+    known = promises_in(results)
     page = first_page.render(verdict, known, read_failures(results), read_answers(results), read_use(run_dir))
     name = ", ".join(filter(None, verdict.subjects)) or "nothing was checked"
     return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=page)

@@ -16,6 +16,7 @@ from holdfast.report import first_page, folders, report
 from holdfast.report.metrics import read_answers, read_use
 from holdfast.report.outages import read_failures
 from holdfast.report.verdict import judge, read_results
+from holdfast.runner.conclusion import promises_in
 from support.tests.evidence.test_formatter import SECRET, Run, behave
 from support.tests.screenshot import new_page
 
@@ -34,7 +35,9 @@ def page_file(run: Run) -> Path:
     report.write_environment(results, {"Kubernetes": "v1.36.0", "limits: scale": 1.0, "database": f"password={SECRET}"})
     history, known = run.folder / "history.jsonl", promises()
     verdict = judge({one.id: one.system for one in known.values()}, {"JS-505": 2}, read_results(results))
-    first = first_page.render(verdict, known, read_failures(results), read_answers(results), read_use(run.folder))
+    first = first_page.render(
+        verdict, promises_in(results), read_failures(results), read_answers(results), read_use(run.folder)
+    )
     return report.build(
         results, run.folder / "index.html", run_name="holdfast: mixture", history=history, first_page=first
     )
@@ -190,7 +193,7 @@ def test_no_results_are_refused(tmp_path: Path) -> None:
     with pytest.raises(Refusal) as refused:
         report.build(tmp_path, tmp_path / "index.html", run_name="nothing")
     assert refused.value.exit_code == ExitCode.NOTHING_RUN
-    assert "uv run behave" in str(refused.value)
+    assert "holdfast test" in str(refused.value)
 
 
 def test_a_missing_extra_is_refused_with_its_remedy(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

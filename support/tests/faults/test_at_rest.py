@@ -82,7 +82,7 @@ def test_a_cache_that_is_set_up_never_to_come_to_rest_breaks_the_promise(
 ) -> None:
     watcher = fake(**{"error": "", "followers": 2, "quorum": 2, "resolves_names": "yes", **otherwise})
     cache = MagicMock(RedisStore, unsettled=lambda _: [BLIND], view=lambda: fake(watchers=[watcher] * 3))
-    cache.name = "cache"
+    cache.name, cache.never_settles = "cache", partial(RedisStore.never_settles, cache)
     with pytest.raises(ending, match=BLIND):
         fault_injection.injector(world_of(shop(), cache))
 

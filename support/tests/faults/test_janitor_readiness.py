@@ -30,7 +30,7 @@ class Api(_Handler):
 
     def setup(self) -> None:
         super().setup()
-        self.server.api = fake(seen=[], accepts={"Bearer good"}, ahead=0.0, command=[SUCCESS])  # type: ignore[attr-defined]
+        self.server.api = fake(seen=[], accepts={"Bearer good"}, ahead=0.0, body={}, command=[SUCCESS])  # type: ignore[attr-defined]
 
 
 def has_ipv6() -> bool:

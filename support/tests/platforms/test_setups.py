@@ -100,7 +100,8 @@ def test_whatever_a_pod_takes_is_there(setup: System) -> None:
     entries = system_images.entries(setup.folder)
     built = [*entries, *(common[name] for entry in entries for name in entry.get("common", []))]
     names = {name for entry in built for name in entry.get("names", [])}
-    assert {f"docker.io/{image}" for image in _named(files, "image")} <= names
+    images = {image for image in _named(files, "image") if not image.startswith("localhost/")}  # the cluster's own
+    assert {f"docker.io/{image}" for image in images} <= names
 
 
 @SETUP

@@ -82,7 +82,7 @@ def feature(folder: Path, *steps: str) -> str:
                 "Then the database is complete again within 30 seconds": "",
                 "Then every database and cache server keeps its data on a disk of its own": "",
                 "When the leading cache server crashes": "speaks of the cache, which orders of the profile patroni",
-                "Then the cache refuses new data within 5 seconds": "speaks of the cache",
+                "Then the cache refuses new data within 5 seconds": "is a step of Redis",
                 "When the application is cut off from the database for 9 seconds": "speaks of the application",
                 "When every machine hands over to a copy": "cannot be done",
                 "When an instance of the stock service hangs": 'speaks of "an instance of the stock service"',

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.discovery.namespace import PUBLICATIONS
+from holdfast.stores.postgres.managers.cnpg.kind import PUBLICATIONS
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS, QUICK
 from support.tests.discovery.test_discover import profile, seen

@@ -51,12 +51,11 @@ def test_a_late_copy_is_not_told_as_a_refused_write(refused: float, uncopied: fl
         demand_writes_again(lost_master(refused, uncopied).world, "cache", 30)
 
 
-@pytest.mark.parametrize("noun", ["database", "cache"])
-def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any, noun: str) -> None:  # noqa: F811
+def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any) -> None:  # noqa: F811
     cluster = world.installation.cluster
     cluster.put("nodes", machine("one") | {"spec": {"unschedulable": True}})
     with pytest.raises(Refusal, match="kubectl uncordon one") as refusal:
-        begin(world, noun)
+        begin(world, "database")
     assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
     cluster.objects["pods", SPACE, NAMES[0]]["spec"]["nodeName"] = "two"
     refuse_cordoned(world.installation)

@@ -24,7 +24,7 @@ GENUINE = jwt.signed({"user_id": 7, "exp": 2_000_000_000}, KEY)
 def test_a_sign_in_is_read_and_made() -> None:
     assert jwt.claims_of(GENUINE) == {"user_id": 7, "exp": 2_000_000_000}
     assert jwt.signed(jwt.claims_of(GENUINE), KEY) == GENUINE
-    with pytest.raises(Unknown, match="no readable form"):
+    with pytest.raises(Unknown, match="is not a JWT"):
         jwt.claims_of("opaque")
 
 

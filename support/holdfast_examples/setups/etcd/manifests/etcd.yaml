@@ -53,7 +53,7 @@ spec:
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}]
           readinessProbe: {httpGet: {path: /health, port: client}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 3}
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
+            requests: {cpu: 30m, memory: 64Mi}
             limits: {memory: 384Mi}
           volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
   volumeClaimTemplates:
