@@ -1,4 +1,4 @@
-"""Faults of machines that are containers; each arms its own end in a process that outlives the caller."""
+"""Faults of nodes that are containers; each arms its own end in a process that outlives the caller."""
 
 from __future__ import annotations
 
@@ -25,35 +25,35 @@ table inet {CUT_TABLE} {{
 
 
 class Engine(Protocol):
-    """What a container engine must be able to do with the machines of a cluster."""
+    """What a container engine must be able to do with the nodes of a cluster."""
 
     @property
     def platform(self) -> str:
         """Name of the platform, by which the guard finds it again."""
 
     def names(self) -> Sequence[str]:
-        """All machines, also those that are off."""
+        """All nodes, also those that are off."""
 
     def running(self) -> Collection[str]:
-        """Machines whose first process lives."""
+        """Nodes whose first process lives."""
 
     def frozen(self) -> Collection[str]:
-        """Machines that are paused."""
+        """Nodes that are paused."""
 
     def kill(self, names: Sequence[str]) -> None:
-        """End machines at once; returns when nothing of them runs any more."""
+        """End nodes at once; returns when nothing of them runs any more."""
 
     def start(self, names: Sequence[str]) -> None:
-        """Start machines; one that runs is left alone."""
+        """Start nodes; one that runs is left alone."""
 
     def pause(self, name: str) -> None:
-        """Stop every process of a machine without ending it."""
+        """Stop every process of a node without ending it."""
 
     def unpause(self, name: str) -> None:
-        """Let a paused machine go on; one that is not paused is no error."""
+        """Let a paused node go on; one that is not paused is no error."""
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        """Run a shell script in a machine; detached: return at once and let it run."""
+        """Run a shell script in a node; detached: return at once and let it run."""
 
 
 def _marks() -> Path:
@@ -75,7 +75,7 @@ class ContainerNodeFaults:
     def _known(self, name: str) -> str:
         if name not in self.engine.names():
             raise Refusal(
-                f"There is no machine {name} in this cluster.",
+                f"There is no node {name} in this cluster.",
                 f"It has {', '.join(self.engine.names())}.",
                 ExitCode.USAGE,
             )
@@ -119,7 +119,7 @@ class ContainerNodeFaults:
         _ended("power_on")
 
     def cut_off(self, node: str, *, back_after: float) -> None:
-        # The end is armed inside the machine as well: it needs nobody outside.
+        # The end is armed inside the node as well: it needs nobody outside.
         end = f"sleep {back_after:.1f}; nft delete table inet {CUT_TABLE}"
         self.engine.execute(self._known(node), f"setsid sh -c '{end}'", detached=True)
         self._arm("reconnect", [node], back_after)

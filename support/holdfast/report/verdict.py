@@ -219,7 +219,7 @@ def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iter
 
 
 def _speaks(result: Result) -> bool:
-    """Whether it was run for somebody: scenarios of a folder that is not delivered are skipped, without a subject."""
+    """Whether it was run for a subject: scenarios of a folder that is not delivered are skipped, without a subject."""
     return bool(result.subject) or result.status != "skipped"
 
 

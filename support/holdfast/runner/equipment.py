@@ -60,11 +60,11 @@ def source_of_pods(profiles: Iterable[Profile], platform: ClusterProvider) -> So
 
 
 def install_observer(cluster: Cluster, source: Source, limits: Limits, run: str) -> Observer:
-    """The observer, ready on every machine that is. Raises NotInstalled or ApiError when it is ready nowhere."""
+    """The observer, ready on every ready node. Raises NotInstalled or ApiError when it is ready nowhere."""
     observer = Observer(cluster, run=run)
     without = observer.ensure(source, limits.observer_ready)
     if without:
-        attach_text("Machines without an observer", "\n".join(without))
+        attach_text("Nodes without an observer", "\n".join(without))
     return observer
 
 

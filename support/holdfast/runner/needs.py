@@ -82,7 +82,7 @@ class Needs:
         )
 
     def _is_used(self, machine: Json) -> bool:
-        """A machine that is reserved may be reserved for this very system."""
+        """A node that is reserved may be reserved for this very system."""
         home, parts = self._profile.cluster.namespace, self._profile.entries.values()
         pods = (pod for part in parts for pod in instances(self._cluster, home, part))
         return any(pod["spec"].get("nodeName") == machine["metadata"]["name"] for pod in pods)
@@ -110,13 +110,13 @@ class Needs:
         return netpol_preflight.lacking(self._cluster, self._run, self._profile.observer)
 
     def _sized_volumes(self) -> str:
-        """Where nobody can be asked, nothing is lacking: the fault itself refuses a volume without a size."""
+        """Without a ready pod to ask, nothing is lacking: the fault itself refuses a volume without a size."""
         part = next((one for one in self._profile.section(DATABASE).values() if one.volume), None)
         place = self._member_of(part)
         return volumes.lacking(self._cluster, place, part.volume.path) if part and part.volume and place else ""
 
     def _freezing(self) -> str:
-        """Of whatever serves the website last, else of the database: a cache can be told to let everybody wait."""
+        """Checked on the website's backend, else on the database: a cache can pause its clients instead."""
         profile = self._profile
         serving = [name for site in profile.web.values() for name in site.workloads]
         name = next(iter([*serving[-1:], *profile.section(DATABASE)]), "")
@@ -134,7 +134,7 @@ class Needs:
 
     @property
     def _serving(self) -> list[Workload]:
-        """What serves the websites, from the entrance inwards."""
+        """What serves the websites, from the Ingress inwards."""
         return [self._profile.entry(name) for site in self._profile.web.values() for name in site.workloads]
 
     def _growth(self) -> str:

@@ -70,5 +70,5 @@ def judge(attempts: Attempts) -> str:
         last = attempts()
         if last["free"] is Outcome.ANSWERED and last["fenced"] is Outcome.ANSWERED:
             return _NOT_ENFORCED
-        raise Unknown(f"nobody can tell whether fences are enforced here.\n{error}") from error
+        raise Unknown(f"it is unknown whether NetworkPolicies are enforced here.\n{error}") from error
     return ""

@@ -86,7 +86,7 @@ class ParallelRunner(HoldfastRunner):
         work(self, worker.number, channel, worker.console, worker.unit.key)
 
     def _run_nothing(self) -> bool:
-        """Nothing was chosen: the hook of the run may still say why, such as a tag that nobody knows."""
+        """Nothing was chosen: the hook of the run may still say why, such as an unknown tag."""
         failed = super().run_all()
         NothingRunGuard(self.config).end()
         return failed
@@ -146,7 +146,7 @@ class _Crew:
             self._make_room(self._alone[0])
 
     def _staff(self) -> bool:
-        """Starts workers while there is something for them to do; whether somebody is at work."""
+        """Starts workers while there is something for them to do; whether any is running."""
         while self._beside and len(self._workers) < self._width:
             self._start(self._beside.popleft())
         if not self._workers and self._alone:

@@ -185,7 +185,7 @@ def _missing_entrance(cluster: Cluster, name: str, entrance: str) -> Sequence[st
     try:
         ingresses_by_node(cluster, entrance)
     except Unknown as error:
-        return [f"nobody knows where the name of {name} leads, say it with `address` ({error})"]
+        return [f"the host name of {name} does not resolve; set `address` ({error})"]
     return []
 
 
@@ -227,7 +227,7 @@ def _tried(profile: Profile, words: Iterable[str], chosen: Sequence[Scenario]) -
 
 
 def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario]) -> Iterator[str]:
-    """Whose instances a full run may stop, and which machines."""
+    """The workloads and nodes that a full run may stop."""
     there = {word: one for word, one in states.items() if isinstance(one, PartState) and one.exists}
     if any(tags & _BREAKING for _, tags in chosen):
         yield from (f"{word}: instances of {one.name}" for word, one in there.items())

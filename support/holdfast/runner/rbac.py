@@ -1,4 +1,4 @@
-"""Rights that a run needs: asked of the API server before it begins, printed as roles for whoever may grant them."""
+"""The RBAC permissions of a run: checked before it begins, and printed as roles for an administrator."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ _USES = {
     "needs.node_power": "machines",
     "needs.node_network": "machines",
 }
-_SHOWN = 6  # rights named in one sentence; whoever lacks more has forgotten all of them
+_SHOWN = 6  # permissions named in one error; an account that lacks more has no role at all
 _API = "rbac.authorization.k8s.io"
 _NAME = "holdfast-suite"  # of the roles
 _ACCOUNT = "suite"
@@ -127,7 +127,7 @@ def _table() -> Mapping[str, Mapping[str, Mapping[str, list[str]]]]:
 
 
 def _places(profile: Profile) -> dict[str, str | None]:
-    """Word of the table -> namespace, None for the whole cluster; the entrance is looked up where none is named."""
+    """Word of the table -> namespace, None for the whole cluster; an unnamed ingress controller is looked up."""
     home = profile.cluster.namespace
     places: dict[str, str | None] = {"cluster": None, "system": home, "own": NAMESPACE}
     places |= {section: home for section in ("web", "quota") if getattr(profile, section)}

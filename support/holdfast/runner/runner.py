@@ -202,7 +202,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         return bool(super().run_model())
 
     def _unprinted(self, run: Callable[[Any], bool], runner: Any) -> bool:
-        """What nobody promises is skipped in the report; on the console it would bury what was asked for."""
+        """What no profile promises is skipped in the report; on the console it would bury what was asked for."""
         formatters = runner.formatters
         runner.formatters = [one for one in formatters if not one.stdout_mode]
         try:

@@ -52,22 +52,22 @@ class Tag:
 
 
 _PLATFORM_NEEDS = {
-    "needs.nodes.2": "at least two machines",
-    "needs.nodes.3": "at least three machines",
-    "needs.node_power": "a platform that can cut the power of a machine",
-    "needs.node_network": "a platform that can cut a machine off the network",
+    "needs.nodes.2": "at least two nodes",
+    "needs.nodes.3": "at least three nodes",
+    "needs.node_power": "a platform that can cut the power of a node",
+    "needs.node_network": "a platform that can cut a node off the network",
     "needs.metrics": "a metrics API that answers",
     "needs.load_generator": "vegeta, which makes the load of a crowd and is compiled for the first run that needs it",
-    "needs.ingress": "a public entrance",
+    "needs.ingress": "an Ingress, or a public address",
     "needs.network_policies": "enforced network policies",
-    "needs.sized_volumes": "volumes that are as large as their claims, not as the disk of their machine",
+    "needs.sized_volumes": "volumes that are as large as their claims, not as the disk of their node",
     "needs.freezing": "a database or a website whose processes can be stopped from inside their container",
     "needs.growth": "a website that an autoscaler sizes",
     "needs.database.failover": "a database that fails over by itself",
     "needs.database.switchover": "a database whose primary can be asked to hand over",
     "needs.web.write": "a website of which the profile says how customers have something confirmed",
     "needs.web.https_address": "a website whose url begins with https://",
-    "needs.cluster_for_itself": "nobody else on the cluster",
+    "needs.cluster_for_itself": "no other tenant on the cluster",
 }
 
 
@@ -113,7 +113,7 @@ REGISTRY: tuple[Tag, ...] = (
     Tag("smoke", "when", "read-only, in seconds: one or two scenarios of each capability"),
     Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
-    Tag("destructive", "harm", "stops the whole system, or a machine under it; needs the cluster for itself"),
+    Tag("destructive", "harm", "stops the whole system, or a node under it; needs the cluster for itself"),
     Tag("wip", "state", "in work: skipped with this reason, whatever --tags says"),
     Tag("slow", "when", "takes minutes: begins first, so that the others run meanwhile"),
     Tag("serial", "when", "must not run beside other scenarios"),

@@ -94,7 +94,7 @@ class Installation:
         self.clean_up: CleanUp = world.register
         self._opened: list[IngressClient] = []
         # Registered first, so that it runs last: other clean-ups may still need the client.
-        world.register("close the way through the entrance", self._close)
+        world.register("close the connection to the Ingress", self._close)
 
     def pace(self, usual: float) -> float:
         """The request rate of this run, given the usual one."""

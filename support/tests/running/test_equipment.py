@@ -74,7 +74,7 @@ def test_the_observer_works_where_it_can(
     assert api.mutating == []
 
 
-@pytest.mark.parametrize(("well", "remarks"), [(True, []), (False, [("Machines without an observer", "b")])])
+@pytest.mark.parametrize(("well", "remarks"), [(True, []), (False, [("Nodes without an observer", "b")])])
 def test_the_report_names_machines_without_an_observer(
     monkeypatch: pytest.MonkeyPatch, well: bool, remarks: list[tuple[str, str]]
 ) -> None:

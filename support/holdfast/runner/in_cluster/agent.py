@@ -21,7 +21,7 @@ from typing import Any
 
 PROJECT, RUN = "project", "run"  # folders: of the checkout, and of what the run writes
 _ORDER, _OUTPUT, _CODE, _ASKED, _LEAVING = map(Path, ("order", "output", "code", "asked", "leaving"))
-_FORGOTTEN_S = 120.0  # seconds without a question after which nobody waits for the results: it is asked every two
+_FORGOTTEN_S = 120.0  # seconds without a poll after which the caller is gone; it polls every two
 _UNUSED_S = 600.0  # the same before a run has begun: its packages may have to be fetched first
 _AT_ONCE = 2_000_000  # bytes of one answer: ten seconds on a slow line
 _LOOK_S = 0.2  # seconds between two looks at the files above
@@ -84,7 +84,7 @@ def _write(file: Path, text: str) -> None:
 
 
 def _live() -> int:
-    """Runs what is ordered, as long as somebody asks. Not 0 when the pod has to go: then its Job makes another."""
+    """Runs what is ordered, as long as the caller polls. Not 0 when the pod has to go: then its Job makes another."""
     signal.signal(signal.SIGTERM, lambda *_: _LEAVING.touch())
     child = None
     while not _LEAVING.exists() and time.time() - _ASKED.stat().st_mtime < (_FORGOTTEN_S if child else _UNUSED_S):

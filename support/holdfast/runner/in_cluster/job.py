@@ -24,7 +24,7 @@ from holdfast.profiles.observer import Source
 HOME = "/suite"  # the folder in which a pod works, as in job.yaml
 _AGENT = "AGENT"  # the variable that holds its code
 _PYTHON = ["python3", "-c", f"import os; exec(os.environ[{_AGENT!r}])"]
-_STARTING = (  # rights of whoever starts it
+_STARTING = (  # the caller's permissions
     *(Permission(verb, "jobs", NAMESPACE) for verb in ("get", "create", "delete")),
     *(Permission(verb, "pods", NAMESPACE, "exec") for verb in ("get", "create")),
     *(Permission(verb, "pods", NAMESPACE) for verb in ("list", "delete")),
@@ -70,7 +70,7 @@ class Job:
                 self.cluster.delete("jobs", self.name, NAMESPACE)
 
     def living(self) -> list[str]:
-        """Its pods that run, on a machine that answers, and that are not asked to go."""
+        """Its pods that run, on a node that answers, and that are not asked to go."""
         staying = [pod for pod in self._pods() if "deletionTimestamp" not in pod["metadata"]]
         return [pod["metadata"]["name"] for pod in staying if is_ready(pod)]
 
@@ -107,7 +107,7 @@ class Job:
             raise ApiError(0, f"{function} ended with {done.code}", done.stderr.strip().rpartition("\n")[2]) from error
 
     def _why_refused(self, job: dict[str, Any]) -> str:
-        with contextlib.suppress(ApiError):  # whoever starts the Job need not have the right to read events
+        with contextlib.suppress(ApiError):  # the caller may lack the permission to read events
             return why_refused(self.cluster, job)
         return ""
 

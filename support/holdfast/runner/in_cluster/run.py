@@ -110,7 +110,7 @@ class _Run:
                 return ExitCode.OK if code == ExitCode.NOTHING_RUN and self.lost and self.done else code
             self.lost.append(pod)
             self.steps.say(f"The suite's pod {pod} is lost. Another one runs the scenarios that have no result yet.")
-            self.job.cluster.delete("pods", pod, NAMESPACE)  # that of a silent machine would stay for minutes
+            self.job.cluster.delete("pods", pod, NAMESPACE)  # that of a silent node would stay for minutes
             self._await_repair()
             self.variables["HOLDFAST_RUN"] = new_run()  # so that it removes what the dead one has left
 

@@ -169,6 +169,6 @@ def demand_no_second_leader(database: Postgres, seconds: float) -> None:
     """Raises Broken when a second member acts as primary at any poll."""
     leader = database.view(Deadline(LOOK_S)).leader
     if leader is None:
-        raise Unknown("nobody leads the database: there is nobody to be second to")
+        raise Unknown("the database has no primary, so a second one cannot be told")
     matcher, reason = has_one_leader(leader.name), "A second leader has appeared"
     throughout(database.view, matcher, seconds, reason, every=_EVERY_S)

@@ -126,7 +126,7 @@ class ServerLoss:
     shown: ValueReading  # to its owner
 
     def __str__(self) -> str:
-        role = "master" if self.was_master else "follower"
+        role = "master" if self.was_master else "replica"
         return f"{role} {self.server} {self.how}, {f'back after {self.back:.1f} s' if self.back else 'not back'}"
 
     @property

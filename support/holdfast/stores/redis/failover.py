@@ -164,7 +164,7 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
         raise Unknown(f"the writer was interrupted: {journal.end_reason}")
     back = "not seen" if seen.back is None else f"{seen.back:.1f} s after the replicas were let go on"
     rows = [("promised", f"refused from {limit:g} s on"), ("seen", str(seen)), ("copied again", back)]
-    attach_table("Writes that nobody could copy", ["figure", "value"], [*rows, *seen.settings.items()])
+    attach_table("Writes without a replica", ["figure", "value"], [*rows, *seen.settings.items()])
     world.things.put(seen)
     return seen
 

@@ -48,7 +48,7 @@ class SentinelFailover(NothingToRevert):
         def look(_: Deadline) -> bool:
             return any(map(_is_suitable, self.ask(["SENTINEL", "REPLICAS", self.master])))
 
-        seen(look, equal_to(True), _SUITABLE_S, f"The watcher {self.place} must know a follower that could be master")
+        seen(look, equal_to(True), _SUITABLE_S, f"The Sentinel {self.place} must know a replica that it could promote")
         self._before = self._named()
         return f"{self._before} is master"
 
