@@ -9,7 +9,8 @@
         expect(answer.status, equal_to(200), "Customers do not get the page")
 
 A step that raises `Broken` (as `expect` does) breaks its promise; one that raises `Unknown` could not be judged.
-`injector(world).once(PodDeleted(namespace, pod.name), [pod])` injects a fault; declare its step `disruptive=True`.
+`inject(world, PodDeleted(namespace, pod.name), [pod])` injects a fault; declare its step `disruptive=True`.
+Each name in `__all__` has a docstring, such as `help(holdfast.World)`; extending.md in the manual has a table.
 """
 
 import sys
@@ -23,7 +24,7 @@ if TYPE_CHECKING:
     from holdfast.faults.pods import PodDeleted
     from holdfast.runner.grammar import given, then, when
     from holdfast.runner.vocabulary import Duration
-    from holdfast.scenario.fault_injection import injector
+    from holdfast.scenario.incident import let_happen as inject
     from holdfast.scenario.world import BehaveContext as Context
     from holdfast.scenario.world import World
 
@@ -42,7 +43,7 @@ __all__ = [
     "World",
     "expect",
     "given",
-    "injector",
+    "inject",
     "then",
     "when",
     "without_complaints",
@@ -56,13 +57,14 @@ _MODULES = {
     "faults.pods": ["PodDeleted"],
     "runner.grammar": ["given", "when", "then"],
     "runner.vocabulary": ["Duration"],
-    "scenario.fault_injection": ["injector"],
+    "scenario.incident": ["inject"],
     "scenario.world": ["Context", "World"],
 }
+_INSIDE = {"Context": "BehaveContext", "inject": "let_happen"}
 
 if not TYPE_CHECKING:  # a type checker would accept any name
 
     def __getattr__(name: str) -> object:
         for module in (module for module, names in _MODULES.items() if name in names):
-            return getattr(import_module(f"holdfast.{module}"), "BehaveContext" if name == "Context" else name)
+            return getattr(import_module(f"holdfast.{module}"), _INSIDE.get(name, name))
         raise AttributeError(f"module 'holdfast' has no attribute {name!r}")

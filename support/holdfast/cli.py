@@ -140,9 +140,10 @@ def _steps(options: argparse.Namespace) -> int:
     formatter = "holdfast.runner.step_catalogue:StepCatalogue"
     words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
     # A team gets what fits its profile, unless it asks for a system by name.
-    if workspace_dir() == shipped_dir() or any(word in SYSTEMS for word in options.about):
-        words += map(str, feature_dirs())
-    words += ["-D", f"about={' '.join(options.about) or getattr(options, 'profile', None) or ''}"]
+    about = " ".join(options.about) or (options.profile if getattr(options, "profile", None) in SYSTEMS else "")
+    if workspace_dir() == shipped_dir() or about in SYSTEMS:
+        words += [*map(str, feature_dirs()), "-D", "everything"]
+    words += ["-D", f"about={about}"]
     command, variables = [sys.executable, "-m", "behave", *words], {"HOLDFAST_PROFILE": ",".join(profile_names())}
     told = subprocess.run(
         command, cwd=workspace_dir(), env=os.environ | variables, stdout=subprocess.PIPE, text=True, check=False
@@ -235,9 +236,7 @@ def _parser() -> argparse.ArgumentParser:
     kubectl.add_argument("arguments", nargs=argparse.REMAINDER)
     kubectl.set_defaults(run=cluster_commands.run_kubectl)
     test = command("test", "bring the platform up if needed, run behave, build the report", _test)
-    test.epilog = (
-        "Other arguments go to behave: a folder of features, --tags @smoke, --tags @WB-102, --name TEXT, --junit."
-    )
+    test.epilog = "Other arguments go to behave: paths, --tags @smoke, --name TEXT, --dry-run, --stop, --junit."
     test.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
     test.add_argument(
         "--jobs",

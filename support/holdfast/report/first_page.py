@@ -114,7 +114,8 @@ def headline(verdict: Verdict) -> str:
             return tally(bad)
     if verdict.around:
         return "No promise is broken, but something else went wrong"
-    if verdict.count("kept") == len(verdict.judged) > 0:
+    # A user's own scenarios that were not chosen are in no result.
+    if verdict.count("kept") == len(verdict.judged) > 0 and not any(one.own for one in verdict.checks):
         return "Every promise is kept"
     return "Every check is green" if verdict.checked else "No promise was checked"
 

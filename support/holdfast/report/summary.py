@@ -62,7 +62,8 @@ def _promised(seen: Outage) -> str:
 
 
 def _issue(issue: Issue) -> list[str]:
-    return [f"- {markdown(issue.words)}", *(f"  - {markdown(cause)}" for cause in issue.causes)]
+    details = [*issue.causes, *(f"{one.name} ({one.own})" for one in issue.results if one.own)]
+    return [f"- {markdown(issue.words)}", *(f"  - {markdown(line)}" for line in details)]
 
 
 def _table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> list[str]:

@@ -48,7 +48,8 @@ class _Subject:
 
     def __init__(self, title: str, systems: Sequence[str] | None, profile: Profile | None) -> None:
         self.title, self.systems, self.profile = title, systems, profile
-        scope = Scope([profile], ()) if profile else replace(vocabulary.registered(), systems=())
+        nouns = [noun for noun in (DATABASE, CACHE) if profile and len(profile.section(noun)) == 1]
+        scope = Scope([profile], (), nouns) if profile else replace(vocabulary.registered(), systems=())
         self.words = vocabulary.words_by_owner(scope)[""]
 
     def skips(self, scenario: Any) -> bool:
@@ -62,7 +63,7 @@ class _Subject:
             return ""
         has: dict[str, object]
         has = {noun: profile.section(noun) or noun in profile.entries for noun in (DATABASE, CACHE)}
-        has |= dict.fromkeys(("website", "application"), profile.web or profile.workloads)
+        has |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
         named = [noun for noun in has if whole_words([noun]).search(sentence)]
         missing = [noun for noun in named if not has[noun]]
         either = any(f"{one} and {other}" in sentence for one in named for other in named)  # "every database and cache"

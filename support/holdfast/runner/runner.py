@@ -125,7 +125,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return
         from holdfast.runner import vocabulary
 
-        vocabulary.load(None if "about" in self.config.userdata else self._files_in_play())
+        vocabulary.load(None if "everything" in self.config.userdata else self._files_in_play())
         folders = [home / self.config.steps_dir for home in workspace.homes() if home != shipped_dir()]
         own = [str(folder) for folder in folders if folder.is_dir()]
         if self.config.use_nested_step_modules:

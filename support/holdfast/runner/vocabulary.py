@@ -123,6 +123,10 @@ def _named(system: str = "") -> Scope:
     return scope_of([system]) if system in SYSTEMS else scope_of([*SYSTEMS, *KINDS], profile_names())
 
 
+def _listed(system: str) -> Scope:
+    return _STATE.scope if _STATE.scope and system not in SYSTEMS else _named(system)
+
+
 def _of_all(scope: Scope) -> Words:
     """The words that belong to no system."""
     named = _parts(scope)
@@ -186,8 +190,8 @@ def words_by_owner(scope: Scope) -> dict[str, dict[str, dict[str, object]]]:
 
 
 def closed_lists(system: str = "") -> dict[str, dict[str, object]]:
-    """Parameter type -> word -> meaning, of one system or of all, without former words."""
-    scope = _named(system)
+    """Parameter type -> word -> meaning, of one system or of all that are loaded, without former words."""
+    scope = _listed(system)
     return _merged(_of_all(scope), *(resolved(one.words) for one in scope.systems), _of_victims(_victims(scope)))
 
 
@@ -198,10 +202,10 @@ def parts(system: str = "") -> dict[str, str]:
 
 def _parts(scope: Scope) -> dict[str, str]:
     # General features name a store's companions after its noun, whatever the profile calls the store.
-    sections = [KINDS[key].section for key in scope.kinds]
+    sections = [KINDS[key].section for key in scope.kinds] if scope.folders else []
     companions = [f"{one.noun} {word}" for one in sections for word in one.companion_keys.values()]
-    names = [*scope.stores, *(companions if scope.stores else ())]
-    return {name: name for name in (*names, *(entry for one in scope.profiles for entry in one.entries))}
+    entries = [entry for one in scope.profiles for entry in one.entries]
+    return {name: name for name in (*scope.stores, *companions, *entries)}
 
 
 def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
@@ -212,7 +216,7 @@ def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
 
 def all_victims(system: str = "") -> list[Victim]:
     """Every target of a fault: the general ones, and those of one system or of all."""
-    return _victims(_named(system))
+    return _victims(_listed(system))
 
 
 def _victims(scope: Scope) -> list[Victim]:

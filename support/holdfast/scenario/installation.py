@@ -215,6 +215,8 @@ class Installation:
         there = {one.name: one for one in self.components if isinstance(one, kind)}
         if name in there or (not name and len(there) == 1):
             return there[name or next(iter(there))]
+        if name in (DATABASE, CACHE) and self.profile.section(name) and isinstance(store := self.store(name), kind):
+            return store  # features may call the only one by its noun
         if not there:
             raise Unknown(f"the profile names no {kind.__name__}")
         names = ", ".join(there)

@@ -107,7 +107,7 @@ class World:
     def incident(self) -> Incident:
         """What was broken under the eyes of that traffic. Raises Unknown when nothing was broken yet."""
         if self._incident is None:
-            raise Unknown("nothing was broken yet")
+            raise Unknown("nothing was broken yet under traffic: a Given must start it before the When with the fault")
         return self._incident
 
     @incident.setter

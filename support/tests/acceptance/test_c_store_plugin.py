@@ -2,6 +2,7 @@
 
 import pytest
 
+from holdfast.profiles.files import file_of
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_delivered")]
@@ -23,6 +24,40 @@ def test_it_fails_over(run):
     ran = run(BEHAVE, "--name", "the leading database crashes", env=ETCD)
     assert ran.code == 0, ran.trouble
     assert "1 scenario passed, 0 failed" in ran.text
+
+
+OWN_STEP = """
+from holdfast import PodDeleted, inject, when
+
+@when("the first member is deleted", disruptive=True)
+def delete_first(context):
+    system = context.world.installation
+    pod = system.parts.ready_pods("registry")[0]
+    inject(context.world, PodDeleted(system.namespace, pod.name), [pod])
+"""
+OWN_FEATURE = """Feature: Ours
+  @disruptive
+  Scenario: A member is deleted
+    Given data is being saved in the database all the time
+    When the first member is deleted
+    Then the database accepts new data again within 30 seconds
+    And the database is complete again within 120 seconds
+    And the data that the database has confirmed is still there
+"""
+
+
+def test_shipped_checks_judge_the_fault_of_a_teams_step(run, tmp_path):
+    files = {
+        "holdfast.yaml": file_of("etcd").read_text(),
+        "steps/own.py": OWN_STEP,
+        "features/own.feature": OWN_FEATURE,
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    ran = run("bash", "-c", f"cd {tmp_path} && {HOLDFAST} test features")
+    assert ran.code == 0, ran.trouble
+    assert "Customers waited" in (tmp_path / "reports/latest/summary.md").read_text()
 
 
 def test_it_keeps_every_promise(run):

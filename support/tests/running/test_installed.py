@@ -157,7 +157,8 @@ def test_rights_include_those_for_faults(run: Command) -> None:
 
 def test_a_team_is_shown_the_steps_that_fit_its_profile(run: Command, team: Path) -> None:
     text = run("holdfast steps")[1]
-    assert ("a ring costs" in text, "(features/web/" in text, "jewelry" in text) == (True, True, False), text
+    assert ("a ring costs" in text, "(features/web/" in text, "salesperson" in text) == (True, True, False), text
+    assert run("holdfast steps --profile holdfast.yaml")[1] == text
     assert "(features/svetu/" in run("holdfast steps svetu")[1]
 
 
@@ -190,10 +191,12 @@ def test_the_teams_features_alone_decide_a_run(run: Command, team: Path) -> None
     code, text = run("holdfast test --tags @pricing --junit --junit-directory out prices", cwd="features")
     assert (code, "1 of 1 check is green; 1 promise is kept" in text) == (ExitCode.OK, True), text
     assert "A ring has its price" in (team / "reports/latest/index.html").read_text()
+    assert (team / "reports/latest/summary.md").read_text().startswith("**Every check is green**")
     assert list((team / "features/out").glob("*.xml"))
     code, text = run("holdfast test features/prices", HOLDFAST_RUN_DIR="mine")
     assert (code, "1 promise is kept, 1 is broken" in text) == (ExitCode.PROMISE_BROKEN, True), text
-    assert "A ring has another price" in (team / "mine/summary.md").read_text()
+    assert "A ring has another price" in (summary := (team / "mine/summary.md").read_text())
+    assert "A ring is on sale (features/prices/prices.feature:6)" in summary
     code, text = run("holdfast test features/prices", HOLDFAST_RUN_DIR="mine")
     assert (code, "results of another run" in text) == (ExitCode.USAGE, True), text
 

@@ -97,6 +97,8 @@ def feature(folder: Path, *steps: str) -> str:
             {
                 "When the leading database crashes": "",
                 "Then the orders is complete again within 30 seconds": "",
+                "Then the database is complete again within 30 seconds": "",
+                "Then customers can buy again within 30 seconds": "speaks of the customers",
                 "Given data is being saved in the cache all the time": "speaks of the cache, which the profile patroni",
                 "When the salesperson parks a basket": "is a step of jewelry-shop, not of the profile patroni",
             },

@@ -13,6 +13,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.plan import StoreProbe
 from holdfast.scenario.traffic import DIRECT
+from holdfast.scenario.workloads import Workload
 from support.tests.components.test_one_database import over
 from support.tests.running.test_settings import written
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, NearObserver, free_port, until
@@ -84,3 +85,8 @@ def test_a_member_without_fsync_is_a_risk(etcd):
     assert store.risks(Deadline(1)) == []
     store.system.cluster.objects["pods", SPACE, "etcd-1"]["spec"]["containers"][0]["args"].append("--unsafe-no-fsync")
     assert store.risks(Deadline(1)) == ["etcd-1 runs with --unsafe-no-fsync"]
+
+
+def test_the_only_store_answers_to_its_noun(etcd):
+    store, _ = etcd
+    assert store.system.the(Workload, "database") is store.system.the(Workload, "registry") is store
