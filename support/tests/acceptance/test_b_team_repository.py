@@ -24,4 +24,4 @@ def test_a_team_runs_its_own_and_the_shipped_features_from_the_wheel(run: Run, t
     ran = run("bash", "-c", way, env={"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d+) of \1 quick checks are green", ran.text), ran.trouble
-    assert "features/example.feature:7 is kept" in (team / "reports/latest/index.html").read_text(encoding="utf-8")
+    assert "features/example.feature:6 is kept" in (team / "reports/latest/index.html").read_text(encoding="utf-8")
