@@ -9,6 +9,7 @@ from functools import partial
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Unknown
+from holdfast.clients.answers import answered
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.pods import PodDeleted
@@ -17,7 +18,7 @@ from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Cluster
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
 from holdfast.scenario.incident import Incident, let_happen
 from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
 from holdfast.scenario.workloads import Pod, Workload, all_pods
@@ -139,6 +140,9 @@ def _lose_server(how: Callable[[PersysCloud, Pod], Fault], world: World) -> None
     cloud, pod = _this_server(world)
     _lose(world, how(cloud, pod), pod)
     await_full_number(world, AGENT)
+    # A container that restarts at once may still be reported Ready from before the crash.
+    request = cloud.plain(AGENT, _this_server(world)[1]).to("GET", cloud.profile.entry(AGENT).health)
+    world.eventually(lambda _: cloud.aside(request), answered(200), FULL_STRENGTH_S, "The agent is not back")
 
 
 def _freeze_engine(world: World, seconds: float) -> None:
