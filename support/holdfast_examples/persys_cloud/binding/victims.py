@@ -6,10 +6,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from hamcrest import equal_to
+from hamcrest import equal_to, greater_than
 
 from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.pods import PodDeleted
@@ -140,9 +139,16 @@ def _lose_server(how: Callable[[PersysCloud, Pod], Fault], world: World) -> None
     cloud, pod = _this_server(world)
     _lose(world, how(cloud, pod), pod)
     await_full_number(world, AGENT)
-    # A container that restarts at once may still be reported Ready from before the crash.
-    request = cloud.plain(AGENT, _this_server(world)[1]).to("GET", cloud.profile.entry(AGENT).health)
-    world.eventually(lambda _: cloud.aside(request), answered(200), FULL_STRENGTH_S, "The agent is not back")
+
+
+def _crash_agent(world: World) -> None:
+    """Waits for the restart in the pod's status: until the kubelet reports it, the pod is Ready from before."""
+    before = _this_server(world)[1].restarts
+    _lose_server(_agent_killed, world)
+    world.eventually(
+        lambda _: _this_server(world)[1].restarts, greater_than(before), FULL_STRENGTH_S, "The agent is not back"
+    )
+    await_full_number(world, AGENT)
 
 
 def _freeze_engine(world: World, seconds: float) -> None:
@@ -204,7 +210,7 @@ OWN = [
     Victim("a false scheduler with a certificate of another authority", _false(decoys.of_another_authority)),
     Victim("a false scheduler with a certificate for another name", _false(decoys.for_another_name)),
     Victim("the gateway", {"loses its configured address": _take_address_away}),
-    Victim("the agent of this server", {CRASHES: partial(_lose_server, _agent_killed)}),
+    Victim("the agent of this server", {CRASHES: _crash_agent}),
     Victim("the engine of this server", {CRASHES: partial(_lose_server, _engine_killed)}, {"freezes": _freeze_engine}),
     Victim("this server", {_REPLACED: partial(_lose_server, _pod_deleted)}),
     Victim(
