@@ -93,6 +93,6 @@ def are_at_most(limit: float) -> ComplaintMatcher[list[str]]:
 
     def complaints(told: list[str]) -> list[str]:
         given = [int(one[:-1]) * _UNITS[one[-1]] if one[-1] in _UNITS else inf for one in told]
-        return [f"its answer is awaited for up to {one:g} s" for one in set(given) if one > limit * _ROUNDED]
+        return [f"its answer is awaited for up to {one:g} s" for one in sorted(set(given)) if one > limit * _ROUNDED]
 
     return without_complaints(f"at most {limit:g} s for each call", complaints)

@@ -63,7 +63,7 @@ def load_profile(name: str) -> Profile:
 
 def _mistakes_in_promises(body: Any) -> Iterable[str]:
     """Folders of features and ids of promises that do not exist."""
-    folders = [*GENERAL, *own_sections(), *{one.system for one in promises().values()} - {"suite"}]
+    folders = [*GENERAL, *own_sections(), *sorted({one.system for one in promises().values()} - {"suite"})]
     known = {"promises": folders, "limits": list(promises()), "expected": list(promises())}
     return (told for key, there in known.items() for told in unknown(body, (key,), there))
 

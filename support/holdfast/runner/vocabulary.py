@@ -211,7 +211,7 @@ def _parts(scope: Scope) -> dict[str, str]:
 def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
     """The primary of each store."""
     stores = {*scope.stores, *(name for profile in scope.profiles for name in profile.stores)}
-    return {f"the leader of the {name}": inspections.leader_of(name) for name in stores}
+    return {f"the leader of the {name}": inspections.leader_of(name) for name in sorted(stores)}
 
 
 def all_victims(system: str = "") -> list[Victim]:

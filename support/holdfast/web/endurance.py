@@ -87,7 +87,7 @@ def needs_no_more() -> ComplaintMatcher[Endurance]:
             for name, late in seen.late.items()
             if late.get(_START_TIME) == seen.early.get(name, {}).get(_START_TIME)
         }
-        return [f"{name} was restarted or replaced" for name in seen.early.keys() - same] + [
+        return [f"{name} was restarted or replaced" for name in sorted(seen.early.keys() - same)] + [
             f"{name} needs more {what} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
             for name, what, unit, first, last, slack in _resources(seen)
             if last - first > max(slack, _GROWTH * first)

@@ -162,6 +162,11 @@ def test_a_team_is_shown_the_steps_that_fit_its_profile(run: Command, team: Path
     assert "(features/svetu/" in run("holdfast steps svetu")[1]
 
 
+def test_the_list_of_steps_is_the_same_in_every_process(run: Command, team: Path) -> None:
+    seeds = ("0", "3")  # they put a set of "database" and "cache" in different orders
+    assert len({run("holdfast steps", PYTHONHASHSEED=seed)[1] for seed in seeds}) == 1
+
+
 def test_plain_behave_takes_the_promised_features_beside_the_teams(run: Command, team: Path) -> None:
     code, text = run("behave --dry-run --tags @smoke")
     features = [line for line in text.splitlines() if line.startswith("Feature:")]

@@ -256,9 +256,11 @@ class PersysCloud(Installation):
         nodes = self.records.read(NODES).items()
         active = {(name, one["ipAddress"]) for name, one in nodes if one["status"] == "active"}
         there = {(pod.name, pod.ip) for pod in self.parts.ready_pods(AGENT)}
-        yield from (f"the server {name} is not active" for name, _ in there - active)
+        yield from (f"the server {name} is not active" for name, _ in sorted(there - active))
         yield from (
-            f"{name} is gone and counts as active" for name, _ in active - there if not name.startswith(STAND_IN)
+            f"{name} is gone and counts as active"
+            for name, _ in sorted(active - there)
+            if not name.startswith(STAND_IN)
         )
 
     def _remove(self, prefix: str) -> None:

@@ -158,7 +158,7 @@ def disagreements(system: BudStack) -> list[str]:
     projects = {work.entered["project_id"] for work in system.ordered if work.kind == MODEL}
     shown = [
         one
-        for project in projects
+        for project in sorted(projects)
         for one in system.listed(system.operator, f"/endpoints/?project_id={project}&", "endpoints")
     ]
     rows = system.rows("SELECT name, status FROM endpoint WHERE project_id = ANY(%s::uuid[])", list(projects))

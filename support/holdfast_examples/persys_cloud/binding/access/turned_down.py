@@ -81,7 +81,7 @@ def attempt(
 
     def changes() -> list[str]:
         now = _stored(cloud, names)
-        new = [f"a refused request left {thing}" for thing in now.keys() - stored.keys()]
+        new = [f"a refused request left {thing}" for thing in sorted(now.keys() - stored.keys())]
         return [
             *new,
             *(f"{thing} has changed" for thing in stored if now.get(thing) != stored[thing]),

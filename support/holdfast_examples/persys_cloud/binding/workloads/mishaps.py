@@ -178,7 +178,7 @@ class Counted:
     def complaints(self) -> Iterator[str]:
         """Each number that differs."""
         happened = Counter({kind: len(times) for kind, times in self.down.items()})
-        for kind in self.after.actions.keys() | happened.keys():
+        for kind in sorted(self.after.actions.keys() | happened.keys()):
             if (rise := self.after.actions.get(kind, 0) - self.before.actions.get(kind, 0)) != happened[kind]:
                 yield f"{kind} has risen by {rise} instead of {happened[kind]}"
         if errors := self.after.errors - self.before.errors:
