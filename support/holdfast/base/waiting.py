@@ -148,7 +148,7 @@ def eventually(
     if look.right_for >= lasting:
         if look.elapsed > within + _LATEST_LOOK:
             raise Unknown(
-                f"{reason}: it was right after {look.elapsed:.1f} s, but nobody could look in time ({within:g} s)"
+                f"{reason}: it was right after {look.elapsed:.1f} s, but no poll ended in time ({within:g} s)"
             )
         remark(f"{reason}: was only right at the last look, after {look.elapsed:.1f} s of {within:g} s")
         return look.last

@@ -113,7 +113,7 @@ def at_most_once() -> ComplaintMatcher[RestartCounts]:
 
     def complaints(seen: RestartCounts) -> list[str]:
         if not seen.times:
-            return ["there is no instance"]
+            return ["there is no pod"]
         return [f"{name} has restarted {times} times" for name, times in seen.times.items() if times > 1]
 
-    return without_complaints("every instance restarted once at most", complaints)
+    return without_complaints("every pod restarted once at most", complaints)

@@ -160,7 +160,7 @@ def _growth(system: Installation) -> Look:
     causes = [f"autoscaler has no metrics: {metrics}"] if metrics else []
     causes += [f"autoscaler {one['type']}: {one.get('reason')} ({one.get('message')})" for one in bad]
     status: Mapping[str, object] = body.get("status", {})
-    counts = f"{status.get('currentReplicas')} instances, {status.get('desiredReplicas')} desired"
+    counts = f"{status.get('currentReplicas')} replicas, {status.get('desiredReplicas')} desired"
     return [f"{system.profile.autoscaler.name}: {counts}", f"metrics: {metrics or 'available'}"], causes
 
 
@@ -209,7 +209,7 @@ def _network_policies(system: Installation) -> Look:
     causes += [f"no network policy selects {name}" for name in open_ones if policies and agreed]
     return [
         f"{len(policies)} network policies: {names or 'none'}",
-        f"{len(pods) - len(open_ones)} of {len(pods)} instances are selected by one",
+        f"{len(pods) - len(open_ones)} of {len(pods)} pods are selected by one",
     ], causes
 
 

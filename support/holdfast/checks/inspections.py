@@ -45,7 +45,7 @@ def leader_of(name: str) -> LookUp:
     def look_up(world: World) -> Leader:
         store = world.the(Workload, name)
         if not isinstance(store, Store):
-            raise Unknown(f"nobody leads the {name}")
+            raise Unknown(f"the {name} has no leader")
         return Leader(store)
 
     return look_up

@@ -72,7 +72,7 @@ class LostNode(Incident):
         del seen, limit
         before = {name: self.instances.get(name, ()) for name in self.system.serving}
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
-        return [*(f"every instance was on the lost node: {name}" for name in alone), *self.causes]
+        return [*(f"every pod was on the lost node: {name}" for name in alone), *self.causes]
 
     def figures(self, limit: float) -> Sequence[Figure]:
         """The downtime bounds of each ingress node."""
@@ -239,11 +239,11 @@ def are_elsewhere() -> ComplaintMatcher[Rescheduling]:
             return ["no part was found that could move"]
         counts = [(one, len(_elsewhere(one, seen.node))) for one in seen.states]
         found = [
-            f"{one.title} has {count} of {one.wanted} instances on other nodes"
+            f"{one.title} has {count} of {one.wanted} replicas on other nodes"
             for one, count in counts
             if count < one.wanted
         ]
-        staying = [f"instances stay assigned to the lost node: {'; '.join(seen.staying)}"] if seen.staying else []
+        staying = [f"pods stay assigned to the lost node: {'; '.join(seen.staying)}"] if seen.staying else []
         return [*staying, *found] if found else []
 
     return without_complaints("the full number of every movable part on other nodes", complaints)

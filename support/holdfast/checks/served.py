@@ -90,7 +90,7 @@ def _during_growth(world: World) -> Served:
     seen = read_latency(world)
     told = [str(one) for one in seen.failures[:_SHOWN]]
     # A proxy that retries on the next pod hides it until all are busy.
-    hidden = [f"{name} was in service before anybody listened there" for name in seen.absent]
+    hidden = [f"{name} was an endpoint before its port was open" for name in seen.absent]
     return Served(seen.requests, len(seen.failures), told, seen.p95, _DURING_GROWTH, seen.troubles, hidden)
 
 
@@ -210,7 +210,7 @@ def _of_each_group(judge: Callable[[Served], list[str]], whose: str = SERVED) ->
 
     def complaints(seen: Served) -> list[str]:
         if whose not in (SERVED, *seen.groups):
-            raise Unknown(f"nobody knows who the {whose} customers are")
+            raise Unknown(f"there are no {whose} customers in this scenario")
         chosen = {name: one for name, one in seen.groups.items() if whose in (SERVED, name)}
         return [f"{name} customers: {text}" for name, one in chosen.items() for text in judge(one)]
 
@@ -241,10 +241,10 @@ def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
         if seen.gap <= seconds:
             return []
         if seen.gap - seen.pause <= seconds:
-            raise Unknown(f"nobody was answered for {seen.gap:.2f} s, nobody asked for {seen.pause:.2f} s")
-        return [f"nobody was answered for {seen.gap:.2f} s"]
+            raise Unknown(f"no request succeeded for {seen.gap:.2f} s, none was sent for {seen.pause:.2f} s")
+        return [f"no request succeeded for {seen.gap:.2f} s"]
 
-    return _proved(f"somebody served at least every {seconds:g} s", complaints)
+    return _proved(f"a successful request at least every {seconds:g} s", complaints)
 
 
 def _demand_enough(seen: Served) -> None:
@@ -338,8 +338,8 @@ class OutOfService:
         if not self.names:
             return []
         if len(self.names) == self.of:
-            return ["all instances taken out of service because the cache was away"]
-        return [f"{len(self.names)} of {self.of} instances taken out of service while the cache was away"]
+            return ["all pods taken out of service because the cache was away"]
+        return [f"{len(self.names)} of {self.of} pods taken out of service while the cache was away"]
 
 
 def taken_out(incident: Incident) -> OutOfService:
@@ -356,9 +356,9 @@ def never_taken_out() -> ComplaintMatcher[OutOfService]:
     """Matches when every pod was in service all the time; no pod at all proves nothing."""
 
     def complaints(seen: OutOfService) -> list[str]:
-        return seen.complaints() if seen.of else ["there was no instance in service before the fault"]
+        return seen.complaints() if seen.of else ["there was no pod in service before the fault"]
 
-    return without_complaints("every instance in service all the time", complaints)
+    return without_complaints("every pod in service all the time", complaints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -387,4 +387,4 @@ def are_the_same() -> ComplaintMatcher[PodIdentities]:
             raise Unknown("no instance was there before the fault")
         return [f"{name} was restarted or replaced" for name in seen.changed]
 
-    return without_complaints("every instance in the same life as before", complaints)
+    return without_complaints("no pod restarted or replaced", complaints)

@@ -57,7 +57,7 @@ class Claim:
         found = self._of_the_claim(self.body)
         ready = [one for one in self.users if one.ready]
         if not ready:
-            return [*found, f"{lost}: claim {self.name} is mounted by no ready instance"]
+            return [*found, f"{lost}: claim {self.name} is mounted by no ready pod"]
         if len(self.users) > 1:
             found.append(f"claim {self.name} is shared by {', '.join(one.pod for one in self.users)}")
         for one in ready:

@@ -45,4 +45,4 @@ def lack_of(item: Object) -> str:
         return "has not been looked at yet"
     if item["kind"] == "StatefulSet" and item["spec"].get("updateStrategy", {}).get("type") == "OnDelete":
         current = wanted  # such a set is renewed by hand
-    return "" if ready == wanted == current == status.get("replicas", 0) else f"has {ready} of {wanted} instances ready"
+    return "" if ready == wanted == current == status.get("replicas", 0) else f"has {ready} of {wanted} replicas ready"

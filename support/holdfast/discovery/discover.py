@@ -78,7 +78,7 @@ def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
     found = _described(around, everything)
     if not any(one.section for one in found):
         raise _nothing(cluster, around, found)
-    asleep = ["on which machines they run: they are asleep"] if any(one.asleep for one in everything) else []
+    asleep = ["on which nodes they run: they are asleep"] if any(one.asleep for one in everything) else []
     return Discovery(namespace, context, found, [*asleep, *around.unread])
 
 

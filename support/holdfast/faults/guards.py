@@ -250,7 +250,7 @@ class Guards:
         if status.get("readyReplicas", 0) < wanted or behind:
             name = workload["metadata"]["name"]
             raise unsafe_target(
-                f"{name} in {namespace} has {status.get('readyReplicas', 0)} of {wanted} instances"
+                f"{name} in {namespace} has {status.get('readyReplicas', 0)} of {wanted} replicas"
                 f"{', and a change is under way' if behind else ''}.",
                 f"Look at it first: kubectl -n {namespace} describe {kind} {name}",
             )

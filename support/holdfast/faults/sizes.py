@@ -29,7 +29,7 @@ class ReplicasSet:
 
     @property
     def target(self) -> str:
-        return f"{self.namespace}/{self.name} ({self.size} instances)"
+        return f"{self.namespace}/{self.name} ({self.size} replicas)"
 
     def rights(self) -> Sequence[Permission]:
         return [Permission("patch", "deployments", self.namespace, "scale")]
@@ -39,8 +39,8 @@ class ReplicasSet:
         body = cluster.get("deployments", self.name, self.namespace)
         self._before, self._generation = int(body["spec"]["replicas"]), int(body["metadata"]["generation"])
         if self._before == self.size:
-            raise unsafe_target(f"{self.name} has {self.size} instances already.", "Wait until it is at rest.")
-        return f"{self._before} instances"
+            raise unsafe_target(f"{self.name} has {self.size} replicas already.", "Wait until it is at rest.")
+        return f"{self._before} replicas"
 
     def remedies(self) -> Sequence[Remedy]:
         """The HPA corrects it; failing that, the run's cleanup or the next deployment does."""
@@ -54,8 +54,8 @@ class ReplicasSet:
         del within
         metadata = cluster.get("deployments", self.name, self.namespace)["metadata"]
         if int(metadata["generation"]) == self._generation:
-            raise FaultFailed(f"{self.name} was not set to {self.size} instances")
-        return f"{self.name} was set from {self._before} to {self.size} instances"
+            raise FaultFailed(f"{self.name} was not set to {self.size} replicas")
+        return f"{self.name} was set from {self._before} to {self.size} replicas"
 
     def revert(self, cluster: Cluster) -> None:
         """Restores the replica count, unless the HPA has corrected it."""
@@ -67,8 +67,8 @@ class ReplicasSet:
         del within
         size = int(cluster.get("deployments", self.name, self.namespace)["spec"]["replicas"])
         if size == self.size:
-            raise FaultFailed(f"{self.name} still has {size} instances")
-        return f"{self.name} has {size} instances"
+            raise FaultFailed(f"{self.name} still has {size} replicas")
+        return f"{self.name} has {size} replicas"
 
     def _scale(self, cluster: Cluster, size: int) -> None:
         body = {"spec": {"replicas": size}}
@@ -91,7 +91,7 @@ class ScaledDown:
 
     @property
     def target(self) -> str:
-        return f"{'an' if self.left else 'every'} instance of {self.namespace}/{self.name}"
+        return f"{'a' if self.left else 'every'} pod of {self.namespace}/{self.name}"
 
     def rights(self) -> Sequence[Permission]:
         return [Permission("patch", self.workload, self.namespace)]
@@ -103,9 +103,9 @@ class ScaledDown:
         if self._size <= self.left:
             raise unsafe_target(f"{self.name} is stopped already.", "Give it its size back.")
         if body["spec"].get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
-            sentence = f"{self.name} would lose the data of every instance that is stopped."
+            sentence = f"{self.name} would lose the data of every pod that is stopped."
             raise unsafe_target(sentence, "Let it keep its claims (whenScaled: Retain).")
-        return f"{self._size} instances"
+        return f"{self._size} replicas"
 
     def remedies(self) -> Sequence[Remedy]:
         patch = [{"op": "replace", "path": "/spec/replicas", "value": self._size}]
@@ -132,11 +132,11 @@ class ScaledDown:
         del within
         if (size := self._now(cluster)) == self.left:
             raise FaultFailed(f"{self.name} still is to have {self._few}")
-        return f"{self.name} is to have {size} instances again"
+        return f"{self.name} is to have {size} replicas again"
 
     @property
     def _few(self) -> str:
-        return f"{self.left} instances" if self.left > 1 else f"{'one' if self.left else 'no'} instance"
+        return f"{self.left} replicas" if self.left > 1 else f"{'one' if self.left else 'no'} replica"
 
     def _now(self, cluster: Cluster) -> int:
         return int(cluster.get(self.workload, self.name, self.namespace)["spec"]["replicas"])

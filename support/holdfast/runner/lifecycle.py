@@ -296,5 +296,6 @@ def _explain(world: World) -> None:
     explain(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",
-        "\n".join([*causes, *meanwhile]) or "No cause was found in parts, addresses, growth, takeover, fences.",
+        "\n".join([*causes, *meanwhile])
+        or "No cause was found in workloads, Services, autoscalers, failover or NetworkPolicies.",
     )

@@ -76,9 +76,7 @@ class Needs:
     def _machines(self, number: int) -> str:
         fit = [body for body in self._nodes if is_schedulable(body) and (not is_reserved(body) or self._is_used(body))]
         return (
-            ""
-            if len(fit) >= number
-            else f"needs {number} machines, {len(fit)} are ready and neither cordoned nor tainted"
+            "" if len(fit) >= number else f"needs {number} nodes, {len(fit)} are ready and neither cordoned nor tainted"
         )
 
     def _is_used(self, machine: Json) -> bool:
@@ -93,7 +91,7 @@ class Needs:
 
     def _node_faults(self) -> str:
         given = self._platform.node_faults
-        return "" if given else f"the platform {self._platform.name} cannot make machines fail"
+        return "" if given else f"the platform {self._platform.name} cannot make nodes fail"
 
     def _metrics(self) -> str:
         """One that is there and does not answer is no lack: that the system can do with it is what is promised."""

@@ -19,7 +19,7 @@ from holdfast.profiles.observer import Source
 
 _EFFECT_S = 15.0  # seconds that any platform gets to enforce a new policy; ours takes less than one
 _ANSWER_S = 2.0  # seconds for one connection between neighbours
-_NOT_ENFORCED = "fences are not enforced here: a connection that a policy forbids was made"
+_NOT_ENFORCED = "NetworkPolicies are not enforced here: a connection that a policy forbids was made"
 
 
 @cache

@@ -230,11 +230,11 @@ def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario])
     """The workloads and nodes that a full run may stop."""
     there = {word: one for word, one in states.items() if isinstance(one, PartState) and one.exists}
     if any(tags & _BREAKING for _, tags in chosen):
-        yield from (f"{word}: instances of {one.name}" for word, one in there.items())
+        yield from (f"{word}: pods of {one.name}" for word, one in there.items())
     if any(tags & _OF_MACHINES for _, tags in chosen):
         machines = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
         which = ", ".join(machines) or "those on which they will run"
-        yield f"machines, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
+        yield f"nodes, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
 
 
 def _left_open(cluster: Cluster, profile: Profile, hit: Collection[str]) -> Iterator[str]:

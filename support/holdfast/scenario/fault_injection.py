@@ -175,7 +175,7 @@ def _await_departures(world: World) -> None:
         dated = {one["name"]: one["deletionTimestamp"] for one in metadata if "deletionTimestamp" in one}
         return [name for name, until in dated.items() if datetime.fromisoformat(until) > due]
 
-    nobody: ComplaintMatcher[list[str]] = without_complaints("no instance on its way out", list)
+    nobody: ComplaintMatcher[list[str]] = without_complaints("no terminating pod", list)
     reason = "Instances that are on their way out must have left before anything is broken"
     world.eventually(leaving, nobody, _LONGEST_DEPARTURE_S, reason)
 
@@ -190,7 +190,7 @@ def _demand_running(world: World) -> None:
     def troubled(_: Deadline) -> list[str]:
         return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
 
-    running: ComplaintMatcher[list[str]] = without_complaints("every instance running before anything is broken", list)
+    running: ComplaintMatcher[list[str]] = without_complaints("every pod running before the first fault", list)
     reason = "An instance does not keep running, and nothing was broken on purpose"
     try:
         world.eventually(troubled, running, FULL_STRENGTH_S, reason)

@@ -150,7 +150,7 @@ class Incident:
         self.await_end()
         seen_over = self.traffic.run.marks.get(self.injection.ended)
         if seen_over is None:
-            raise Unknown("nobody saw the end of the failure")
+            raise Unknown("the end of the failure was not observed")
         return Moment(self.in_effect + self.injection.fault.seconds, seen_over)
 
     def confirmed_after(self) -> list[Attempt]:

@@ -143,11 +143,11 @@ class Installation:
 
     def customers(self, doing: str) -> Traffic:
         """Starts continuous open-loop traffic of this kind. Raises Unknown when the system has none."""
-        raise Unknown(f"nobody knows how customers of {self.profile.title} are {doing}")
+        raise Unknown(f"no traffic is defined in which customers of {self.profile.title} are {doing}")
 
     def crowd(self, number: int) -> LoadPlan:
         """The load plan for a ramp up to `number` clients. Raises Unknown when the system has none."""
-        raise Unknown(f"nobody knows what {number} customers of {self.profile.title} would ask for")
+        raise Unknown(f"no load is defined for {number} customers of {self.profile.title}")
 
     def unserved(self) -> list[str]:
         """What is wrong with the responses to clients although every pod is Ready."""

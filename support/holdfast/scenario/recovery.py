@@ -39,14 +39,14 @@ def sizes(system: Installation) -> dict[str, int]:
 
 def _grown(system: Installation, before: Mapping[str, int]) -> list[str]:
     return [
-        f"{system.profile.entry(name).name} is set to {now} instances, {before[name]} before the fault"
+        f"{system.profile.entry(name).name} is set to {now} replicas, {before[name]} before the fault"
         for name, now in (sizes(system) if before else {}).items()
         if now > before[name]
     ]
 
 
 def is_full() -> ComplaintMatcher[SystemHealth]:
-    return without_complaints("every component whole, with all its instances", lambda seen: seen.problems)
+    return without_complaints("every component whole, with all its replicas", lambda seen: seen.problems)
 
 
 @dataclass(slots=True)

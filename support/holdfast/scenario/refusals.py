@@ -70,7 +70,7 @@ class Forbidden:
 
 
 def _nobody_looked() -> Sequence[str]:
-    raise Unknown("nobody has noted what was stored before")
+    raise Unknown("no step has noted what was stored before")
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,7 +91,7 @@ class Attempt(Forbidden):
     def complaints(self, reason: Reason) -> Sequence[str]:
         """Of each thing that was tried; nothing tried proves nothing."""
         found = [text for one in self.tried for text in one.complaints(reason)]
-        return found if self.tried else [f"nobody tried: {self.what}"]
+        return found if self.tried else [f"not attempted: {self.what}"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,14 +108,14 @@ class Asked(Requests, Forbidden):
     def trouble(self, limit: float) -> Sequence[str]:
         late = [one for one in self.answers if one.error or one.seconds > limit]
         found = [f"{one.path}: {one.error or 'an answer'} after {one.seconds:.2f} s" for one in late]
-        return found if self.answers else ["nobody asked"]
+        return found if self.answers else ["no request was sent"]
 
     def title(self) -> str:
         return self.what
 
     def complaints(self, reason: Reason) -> Sequence[str]:
         found = [text for answer in self.answers for text in Tried(self.what, answer).complaints(reason)]
-        return found if self.answers else ["nobody asked"]
+        return found if self.answers else ["no request was sent"]
 
 
 def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
@@ -129,7 +129,7 @@ def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
 def is_explained() -> ComplaintMatcher[Requests]:
     def complaints(asked: Requests) -> list[str]:
         found = [f"{answer.path} was answered {text}" for answer in asked.answers for text in _unclear(answer)]
-        return found if asked.answers else ["nobody asked"]
+        return found if asked.answers else ["no request was sent"]
 
     return without_complaints("a clear sentence, its code and the number of the request", complaints)
 

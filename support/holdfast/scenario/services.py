@@ -48,7 +48,7 @@ class Address:
         if not self.leads_to:
             found.append(f"{self.name} leads nowhere")
         elif lost := self.agreed_ports & self.ports - {one.port for one in self.arrivals}:
-            found.append(f"{self.name} leads from {sorted(lost)} to a port that no instance has")
+            found.append(f"{self.name} leads from {sorted(lost)} to a port that no pod has")
         found += self.intrusions()
         if dead := self.leads_to - self.should_lead_to - self.strangers.keys():
             found.append(f"{self.name} leads to {', '.join(sorted(dead))}, where no ready part of it is")
@@ -179,5 +179,5 @@ def unheard(observer: Observer, arrivals: Iterable[Arrival]) -> list[str]:
     found: dict[str, set[str]] = {}
     for one in called:
         if (one.ip, one.target) in refused:
-            found.setdefault(f"{one.service} leads to port {one.target}, where nobody listens", set()).add(one.ip)
+            found.setdefault(f"{one.service} leads to port {one.target}, where no process listens", set()).add(one.ip)
     return [f"{words}: {', '.join(sorted(ips))}" for words, ips in found.items()]

@@ -118,11 +118,11 @@ class PartState:
             return [f"{title} is missing"]
         found = []
         if len(self.ready) < self.wanted:
-            found.append(f"{title} has {len(self.ready)} of {self.wanted} instances")
+            found.append(f"{title} has {len(self.ready)} of {self.wanted} replicas")
         elif self.exact and len(self.living) > self.wanted:
-            found.append(f"{title} has {len(self.living)} instances instead of {self.wanted}")
+            found.append(f"{title} has {len(self.living)} replicas instead of {self.wanted}")
         elif len(self.ready) < self.desired:
-            found.append(f"{title} has {len(self.ready)} of the {self.desired} instances it is set to")
+            found.append(f"{title} has {len(self.ready)} of the {self.desired} replicas it is set to")
         old = [pod.name for pod in self.living if self.revision and pod.revision != self.revision]
         found += [f"{title}: {', '.join(old)} of an older revision"] if old else []
         return found + [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]

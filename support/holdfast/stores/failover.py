@@ -80,7 +80,7 @@ class Failover(Incident):
     def led_after(self) -> tuple[str, str]:
         """The member that confirmed last, and its term."""
         last = max(self.confirmed_after(), key=lambda one: one.end, default=None)
-        return (last.answered_by, str(term_of(last))) if last else ("nobody", "none")
+        return (last.answered_by, str(term_of(last))) if last else ("no member", "none")
 
     def promotion_time(self, limit: float | None) -> float:
         """Seconds to wait for a new primary: what is left of `limit`, or a moment after writes have come back."""

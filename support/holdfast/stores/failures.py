@@ -177,6 +177,6 @@ def hand_over(world: World, avoided: set[str]) -> None:
         raise Unknown(f"{leader.name} leads on {leader.node}, and no member on a suitable node may take over")
     injector(world).once(database.switchover(leader, candidates[0].name, awaited=True), [leader])
     database.await_rejoin(world, FULL_STRENGTH_S)
-    serving: ComplaintMatcher[list[str]] = without_complaints("an answer from every instance", lambda silent: silent)
+    serving: ComplaintMatcher[list[str]] = without_complaints("an answer from every pod", lambda silent: silent)
     reason = "The application does not serve after the leader role was handed over"
     world.eventually(lambda _: world.installation.unserved(), serving, FULL_STRENGTH_S, reason)

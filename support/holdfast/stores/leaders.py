@@ -23,7 +23,7 @@ class Leader:
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
-    return without_complaints("one leader that everybody names", lambda seen: seen.disputes)
+    return without_complaints("one primary that every source names", lambda seen: seen.disputes)
 
 
 def demand_one_leader(world: World, store: Store) -> None:

@@ -71,7 +71,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     incident.stop_all()
     for probe in incident.traffic.must_write:
         if not any(one.start >= incident.in_effect for one in incident.traffic.attempts(probe)):
-            raise Unknown(f"nobody has tried {incident.traffic.all_titles[probe]} after the fault: nothing is known")
+            raise Unknown(f"there were no {incident.traffic.all_titles[probe]} after the fault: nothing is known")
     store = store_of(incident.system, noun)
     members = store.entry.least
     complete: ComplaintMatcher[ReadBack] = without_complaints(

@@ -171,7 +171,7 @@ CASES = [
     ),
     Case("instance leaving", "db-1 in", leaving),
     Case("target leaving, beside another", "db-1 is not ready", leaving, lambda: deleted("db-1"), alongside=True),
-    Case("instance not made yet", "app in holdfast-lab has 1 of 2 instances", short),
+    Case("instance not made yet", "app in holdfast-lab has 1 of 2 replicas", short),
     Case("nothing is there", "nothing in", fault=lambda: PodsKilled(EMPTY, ["db-0"]), kube={"namespace": EMPTY}),
     # What would not come back
     Case("claim going", "data is being removed", claim_going),

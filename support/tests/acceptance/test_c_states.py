@@ -75,7 +75,7 @@ def test_what_is_restarted_again_and_again_is_complete_at_no_look(
 
 
 @pytest.mark.parametrize(
-    ("target", "told"), [(8000, []), (8001, ["till-8001 leads to port 8001, where nobody listens"])]
+    ("target", "told"), [(8000, []), (8001, ["till-8001 leads to port 8001, where no process listens"])]
 )
 def test_a_service_is_asked_where_it_leads(cluster: Cluster, target: int, told: list[str]) -> None:
     observer, addresses = Observer(cluster), Addresses(cluster, PROFILE, Parts(cluster, PROFILE))

@@ -72,4 +72,4 @@ def test_a_machine_counts_only_if_instances_can_go_there(spec: dict[str, Any], u
         cluster.objects["pods", NS, f"db-{number}"]["spec"] = {"nodeName": used}
     profile = fake(cluster=fake(namespace=NS), entries=PARTS)
     lacking = Needs(cluster.as_cluster(), fake(), profile).lacking(needs(["needs.nodes.3"]))
-    assert lacking == ("" if counts else "needs 3 machines, 2 are ready and neither cordoned nor tainted")
+    assert lacking == ("" if counts else "needs 3 nodes, 2 are ready and neither cordoned nor tainted")

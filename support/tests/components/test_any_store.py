@@ -296,14 +296,14 @@ def test_one_of_several_instances_is_stopped_unless_its_data_would_go_with_it() 
     body: dict[str, Any] = {"metadata": {"name": "sentinel"}, "spec": {"replicas": 3}}
     cluster.put("statefulsets", body, SPACE)
     fault = ScaledDown(SPACE, "statefulsets", "sentinel", ["sentinel-2"], 60, left=2)
-    assert fault.precheck(cluster.as_cluster()) == "3 instances"
+    assert fault.precheck(cluster.as_cluster()) == "3 replicas"
     fault.inject(cluster.as_cluster())
-    assert fault.verify_injected(cluster.as_cluster(), 1) == "sentinel has 2 instances"
+    assert fault.verify_injected(cluster.as_cluster(), 1) == "sentinel has 2 replicas"
     fault.revert(cluster.as_cluster())
-    assert fault.verify_reverted(cluster.as_cluster(), 1) == "sentinel is to have 3 instances again"
+    assert fault.verify_reverted(cluster.as_cluster(), 1) == "sentinel is to have 3 replicas again"
     body["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
     cluster.put("statefulsets", body, SPACE)
-    with pytest.raises(Refusal, match="would lose the data of every instance that is stopped"):
+    with pytest.raises(Refusal, match="would lose the data of every pod that is stopped"):
         fault.precheck(cluster.as_cluster())
 
 

@@ -245,7 +245,7 @@ CASES: dict[str, Callable[[], Case]] = {
     "parts elsewhere": lambda: Case(
         nodes.are_elsewhere(),
         MOVED,
-        (replace(MOVED, states=[AWAY]), "application django has 1 of 2 instances on other nodes"),
+        (replace(MOVED, states=[AWAY]), "application django has 1 of 2 replicas on other nodes"),
         (replace(MOVED, states=[AWAY], staying=["b tolerates"]), "stay assigned to the lost node: b tolerates"),
         (replace(MOVED, states=[]), "no part was found"),
     ),

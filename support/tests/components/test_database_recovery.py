@@ -58,7 +58,7 @@ CASES: dict[str, Callable[[], Case]] = {
         leadership.is_led_by_another(),
         PLANNED,
         (replace(PLANNED, leads="db-0"), "db-0 still leads; the supervisor of db-0 was asked"),
-        (replace(PLANNED, leads="nobody"), "nobody leads"),
+        (replace(PLANNED, leads="nobody"), "no primary"),
         (replace(PLANNED, steps=2), "changed 2 times instead of once"),
     ),
     "synchrony": lambda: Case(
@@ -71,7 +71,7 @@ CASES: dict[str, Callable[[], Case]] = {
         rejoin.follows_again(2),
         RETURN,
         (replace(RETURN, former="db-9"), "db-9 is not there"),
-        (replace(RETURN, view=with_member(1, label="")), "db-1 has the role of nobody instead of replica"),
+        (replace(RETURN, view=with_member(1, label="")), "db-1 has the role (none) instead of replica"),
         (replace(RETURN, rows={"db-0": 0, "db-1": 10}), "rows of its own are still on db-1: 10"),
         (replace(RETURN, rows={"db-0": None}), "it is unknown what db-0 has stored"),
         (
@@ -115,7 +115,7 @@ CASES: dict[str, Callable[[], Case]] = {
         cold_start.at_most_once(),
         cold_start.RestartCounts({"db-0": 1, "redis-0": 0}),
         (cold_start.RestartCounts({"db-0": 2}), "db-0 has restarted 2 times"),
-        (cold_start.RestartCounts({}), "there is no instance"),
+        (cold_start.RestartCounts({}), "there is no pod"),
     ),
 }
 
@@ -252,13 +252,13 @@ def sale(instance: str, outcome: Outcome) -> Attempt:
 @pytest.mark.parametrize(
     ("seen", "in_place", "cause"),
     [
-        ([("a", "ok"), ("b", "ok"), ("a", "fail"), ("b", "info")], False, "instances are overloaded after the return"),
-        ([("a", "ok"), ("a", "fail"), ("", "info")], True, "instances are overloaded after the return"),
-        ([("a", "ok"), ("b", "fail")], False, "instances keep talking to the former leader"),
-        ([("a", "fail"), ("", "info")], False, "instances keep talking to the former leader"),
-        ([("a", "fail")], True, "instances keep their connections of before"),
-        ([("", "info")], False, "instances keep talking to the former leader"),
-        ([], False, "instances keep talking to the former leader"),
+        ([("a", "ok"), ("b", "ok"), ("a", "fail"), ("b", "info")], False, "pods are overloaded after the return"),
+        ([("a", "ok"), ("a", "fail"), ("", "info")], True, "pods are overloaded after the return"),
+        ([("a", "ok"), ("b", "fail")], False, "pods keep talking to the former leader"),
+        ([("a", "fail"), ("", "info")], False, "pods keep talking to the former leader"),
+        ([("a", "fail")], True, "pods keep their connections of before"),
+        ([("", "info")], False, "pods keep talking to the former leader"),
+        ([], False, "pods keep talking to the former leader"),
     ],
 )
 def test_instances_that_confirm_again_are_overloaded_and_do_not_cling(

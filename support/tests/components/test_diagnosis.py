@@ -191,7 +191,7 @@ def test_a_job_that_gets_the_requests_of_customers_is_one_clear_cause() -> None:
 
 
 def test_a_service_that_leads_to_a_port_where_nobody_listens_is_one_clear_cause() -> None:
-    told = "nginx-service leads to port 8001, where nobody listens: 10.0.0.1"
+    told = "nginx-service leads to port 8001, where no process listens: 10.0.0.1"
     assert [told] == [one for one in diagnosis.known_causes(shop(target=8001)) if "listens" in one]
 
 
@@ -244,14 +244,14 @@ def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
 
 def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
     red = Outcome(FAILED, "It stayed in service.\nSeen: it calls itself ready\nTimeline: y")
-    lines = explained(red, [], meanwhile=["database has 0 of 1 instances"]).message.splitlines()
-    assert lines[1:3] == ["Seen: it calls itself ready", "Meanwhile: database has 0 of 1 instances"]
+    lines = explained(red, [], meanwhile=["database has 0 of 1 replicas"]).message.splitlines()
+    assert lines[1:3] == ["Seen: it calls itself ready", "Meanwhile: database has 0 of 1 replicas"]
 
 
 def test_causes_stand_right_below_the_owners_line_of_every_red_result() -> None:
     red = Outcome(FAILED, "A sale is missing.\nLast seen: x\nTimeline: y")
-    lines = explained(red, ["scheduler celery-beat has 0 of 1 instances"] * 2).message.splitlines()
-    assert lines[:3] == ["A sale is missing.", "Cause:     scheduler celery-beat has 0 of 1 instances", "Last seen: x"]
+    lines = explained(red, ["scheduler celery-beat has 0 of 1 replicas"] * 2).message.splitlines()
+    assert lines[:3] == ["A sale is missing.", "Cause:     scheduler celery-beat has 0 of 1 replicas", "Last seen: x"]
     assert explained(Outcome(BROKEN, ""), ["a"]).message.splitlines()[1].endswith("a")
     assert explained(Outcome(PASSED), ["a"]) == Outcome(PASSED)
     many = explained(red, [str(number) for number in range(20)]).message.splitlines()

@@ -64,7 +64,7 @@ def test_no_group_of_customers_hides_another() -> None:
     assert "old customers: 100 % of the requests took up to 0.05 s" in mismatch(
         served.were_served_within(100, 0.01, "old"), seen
     )
-    with pytest.raises(Unknown, match="nobody knows who the invited customers are"):
+    with pytest.raises(Unknown, match="there are no invited customers"):
         served.were_served_within(100, 1, "invited").matches(seen)
 
 

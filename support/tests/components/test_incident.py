@@ -49,7 +49,7 @@ def seen_by(incident: Any) -> Any:
     ("sales", "direct", "verdict", "cause"),
     [
         (20.0, 15.0, "kept", ""),
-        (44.0, 15.0, "broken", "instances keep talking to the former leader"),
+        (44.0, 15.0, "broken", "pods keep talking to the former leader"),
         (0.0, 44.0, "broken", ""),  # new connections to the leader are what shows it
         (44.0, 44.0, "broken", "customers were told: "),
     ],

@@ -50,14 +50,14 @@ def sized(size: int, generation: int) -> dict[str, Any]:
 def test_a_size_set_by_hand_is_proved_by_a_change_and_put_back_unless_it_was_corrected() -> None:
     fake, fault = FakeCluster(), ReplicasSet("shop", "django", 6)
     fake.put("deployments", sized(3, 1), "shop")
-    assert fault.precheck(fake.as_cluster()) == "3 instances"
+    assert fault.precheck(fake.as_cluster()) == "3 replicas"
     fault.inject(fake.as_cluster())
     with pytest.raises(FaultFailed):
         fault.verify_injected(fake.as_cluster(), 1)
     fake.put("deployments", sized(6, 2), "shop")
-    assert fault.verify_injected(fake.as_cluster(), 1) == "django was set from 3 to 6 instances"
+    assert fault.verify_injected(fake.as_cluster(), 1) == "django was set from 3 to 6 replicas"
     fault.revert(fake.as_cluster())
-    assert fault.verify_reverted(fake.as_cluster(), 1) == "django has 3 instances"
+    assert fault.verify_reverted(fake.as_cluster(), 1) == "django has 3 replicas"
     mutations = len(fake.mutations)
     fault.revert(fake.as_cluster())
     assert len(fake.mutations) == mutations
@@ -71,21 +71,21 @@ def test_a_workload_that_is_stopped_has_no_instance_and_gets_its_size_back() -> 
     fake.put("pods", pod("django-a", "10.0.0.1"), "shop")
     system: Any = SimpleNamespace(namespace="shop", profile=SHOP)
     fault = Workload(system, "application").stopped(pods, 20.0)
-    assert (fault.precheck(fake.as_cluster()), fault.seconds) == ("2 instances", 20.0)
+    assert (fault.precheck(fake.as_cluster()), fault.seconds) == ("2 replicas", 20.0)
     fault.inject(fake.as_cluster())
     with pytest.raises(FaultFailed, match="must be gone"):
         fault.verify_injected(fake.as_cluster(), 0.05)
     fake.delete("pods", "django-a", "shop")
-    assert fault.verify_injected(fake.as_cluster(), 1) == "django has no instance"
+    assert fault.verify_injected(fake.as_cluster(), 1) == "django has no replica"
     with pytest.raises(Refusal, match="stopped already"):
         Workload(system, "application").stopped(pods, 20.0).precheck(fake.as_cluster())
     (remedy,) = fault.remedies()
     assert isinstance(remedy, ByPatch)
     assert remedy.patch == [{"op": "replace", "path": "/spec/replicas", "value": 2}]
-    with pytest.raises(FaultFailed, match="no instance"):
+    with pytest.raises(FaultFailed, match="no replica"):
         fault.verify_reverted(fake.as_cluster(), 1)
     fault.revert(fake.as_cluster())
-    assert fault.verify_reverted(fake.as_cluster(), 1) == "django is to have 2 instances again"
+    assert fault.verify_reverted(fake.as_cluster(), 1) == "django is to have 2 replicas again"
 
 
 class FakeJobs(FakeCluster):

@@ -35,7 +35,7 @@ def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", con
         (attempt(400), "a second name was answered 400, which is no refusal because the name is taken"),
         (attempt(409, "{}"), "a second name was answered 409, which is no refusal"),
         (attempt(409, path="/sale"), "was answered 409"),
-        (Attempt("Taking a name", []), "nobody tried"),
+        (Attempt("Taking a name", []), "not attempted"),
     ],
 )
 def test_what_is_not_refused_for_its_reason_is_named(seen: Attempt, words: str) -> None:
@@ -49,7 +49,7 @@ def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
     demand_unchanged(Attempt("Taking a name", [], list))
     with pytest.raises(Broken, match="Taking a name has changed what is stored"):
         demand_unchanged(Attempt("Taking a name", [], lambda: ["1 row is new"]))
-    with pytest.raises(Unknown, match="nobody has noted"):
+    with pytest.raises(Unknown, match="no step has noted"):
         demand_unchanged(attempt(409))
 
 

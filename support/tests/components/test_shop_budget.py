@@ -217,8 +217,8 @@ LOST = "database data is not on a persistent volume"
         ({"body": {**BODY, "status": {"phase": "Pending"}}}, "claim pgdata-db-0 is Pending"),
         ({"body": {**BODY, "metadata": GOING}}, "claim pgdata-db-0 is being removed"),
         ({"size": "2Gi"}, "claim pgdata-db-0 has 1024Mi of 1Gi, agreed are 2Gi"),
-        ({"users": []}, f"{LOST}: claim pgdata-db-0 is mounted by no ready instance"),
-        ({"users": [replace(USER, ready=False)]}, "mounted by no ready instance"),
+        ({"users": []}, f"{LOST}: claim pgdata-db-0 is mounted by no ready pod"),
+        ({"users": [replace(USER, ready=False)]}, "mounted by no ready pod"),
         ({"users": [USER, replace(USER, pod="db-1")]}, "is shared by db-0, db-1"),
         ({"users": [replace(USER, mounts=["/other"])]}, f"{LOST}: db-0 has pgdata-db-0 at /other"),
         (

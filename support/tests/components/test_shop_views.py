@@ -24,12 +24,12 @@ STATE = PartState("scheduler", "celery-beat", True, 1, 1, True, "r1", [POD], Non
 
 PART_CASES: list[tuple[dict[str, Any], str]] = [
     ({"exists": False}, "scheduler celery-beat is missing"),
-    ({"pods": [], "desired": 0}, "scheduler celery-beat has 0 of 1 instances"),
-    ({"pods": [replace(POD, ready=False)]}, "has 0 of 1 instances"),
-    ({"pods": [replace(POD, leaving=True)]}, "has 0 of 1 instances"),
+    ({"pods": [], "desired": 0}, "scheduler celery-beat has 0 of 1 replicas"),
+    ({"pods": [replace(POD, ready=False)]}, "has 0 of 1 replicas"),
+    ({"pods": [replace(POD, leaving=True)]}, "has 0 of 1 replicas"),
     ({"pods": [replace(POD, revision="r0")]}, "db-0 of an older revision"),
-    ({"pods": [POD, replace(POD, uid="u1")]}, "has 2 instances instead of 1"),
-    ({"exact": False, "desired": 2}, "has 1 of the 2 instances it is set to"),
+    ({"pods": [POD, replace(POD, uid="u1")]}, "has 2 replicas instead of 1"),
+    ({"exact": False, "desired": 2}, "has 1 of the 2 replicas it is set to"),
     ({"pods": [replace(POD, ready=False, trouble="cannot start: x")]}, "db-0 cannot start: x"),
 ]
 
@@ -121,7 +121,7 @@ def replica_set(number: int, template: str) -> Json:
 
 def test_a_part_is_compared_with_the_profile_and_not_with_its_own_setting() -> None:
     state = parts({"deployments": [deployment("celery-beat", 0)]}).state("scheduler")
-    assert state.complaints() == ["scheduler celery-beat has 0 of 1 instances"]
+    assert state.complaints() == ["scheduler celery-beat has 0 of 1 replicas"]
 
 
 def test_the_newest_revision_counts_and_finished_pods_do_not() -> None:
@@ -155,7 +155,7 @@ ADDRESS = Address(
         ({"exists": False}, "does not exist"),
         ({"ports": frozenset()}, "lacks the ports [6379]"),
         ({"leads_to": frozenset()}, "leads nowhere"),
-        ({"arrivals": []}, "redis leads from [6379] to a port that no instance has"),
+        ({"arrivals": []}, "redis leads from [6379] to a port that no pod has"),
         ({"leads_to": frozenset({"a", "b"})}, "leads to b, where no ready part"),
         ({"should_lead_to": frozenset({"a", "c"})}, "does not lead to the ready c"),
         (

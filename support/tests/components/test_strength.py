@@ -43,7 +43,7 @@ def test_everything_complete_is_whole() -> None:
     ("application", "why"),
     [
         (replace(APPLICATION, pods=[POD, POD, POD, replace(POD, name="d", leaving=True)]), "d is leaving still"),
-        (replace(APPLICATION, desired=5, pods=[POD] * 5), "django is set to 5 instances, 3 before the fault"),
+        (replace(APPLICATION, desired=5, pods=[POD] * 5), "django is set to 5 replicas, 3 before the fault"),
     ],
     ids=["an instance leaves", "it has grown"],
 )

@@ -69,8 +69,8 @@ def test_a_profile_that_fits() -> None:
     found = checked(databases())
     assert (found.present, found.differences, found.refusals) == (["orders"], [], [])
     assert [tags & {"PG-101", "PG-102"} for _, tags in found.chosen] == [{"PG-101"}, {"PG-102"}]
-    assert list(found.skipped) == ["the platform existing cannot make machines fail"]
-    assert found.hit == ["orders: instances of orders-db"]
+    assert list(found.skipped) == ["the platform existing cannot make nodes fail"]
+    assert found.hit == ["orders: pods of orders-db"]
     assert found.exit_code == ExitCode.OK
     assert "2 scenarios would run:" in found.lines()
 
@@ -79,7 +79,7 @@ def test_all_differences_are_told_at_once() -> None:
     account = {"secret": "orders-db/password", "user": "postgres"}
     found = checked(databases(), replicas=2, service="orders", account=account)
     assert len(found.differences) == 3
-    assert "orders-db has 3 instances instead of 2" in found.differences
+    assert "orders-db has 3 replicas instead of 2" in found.differences
     assert "the address orders does not exist" in found.differences
     assert "the Secret orders-db has no key password; it has superuser-password" in found.differences
     assert found.exit_code == ExitCode.USAGE
@@ -104,7 +104,7 @@ def test_a_cache_of_which_no_scenario_stops_anything_is_not_said_to_be_hit() -> 
     stores = {"postgres": {"orders": DATABASE}, "redis": {"sessions": {"statefulset": "sessions"}}}
     profile = Profile.model_validate({"promises": ["postgres", "redis"], "cluster": {"namespace": NS}, **stores})
     found = check(api.cluster(), ExistingProvider([], ""), "orders.yaml", profile)
-    assert (found.present, found.hit) == (["orders", "sessions"], ["orders: instances of orders-db"])
+    assert (found.present, found.hit) == (["orders", "sessions"], ["orders: pods of orders-db"])
 
 
 def test_a_system_that_is_asleep_differs_in_nothing() -> None:

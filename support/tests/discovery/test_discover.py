@@ -224,7 +224,7 @@ def test_a_system_that_is_asleep_is_described_as_it_is_awake(tmp_path: Path) -> 
     for number in range(3):
         api.drop("pods", f"orders-db-{number}", NS)
     assert profile(api, tmp_path).postgres["orders-db"].replicas == 3
-    assert "  on which machines they run: they are asleep" in seen(api).lines()
+    assert "  on which nodes they run: they are asleep" in seen(api).lines()
 
 
 def test_nothing_that_is_known_is_told_in_one_sentence() -> None:

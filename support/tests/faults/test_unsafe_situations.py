@@ -237,7 +237,7 @@ CASES = [
     Case("instance leaving", "db-2 in jewelry-shop is still on its way out", leaving("pods", "db-2", NS)),
     Case("target leaving", "db-0 in jewelry-shop is still on its way out", leaving("pods", "db-0", NS)),
     Case("target leaving, beside another", "db-0 is not ready", leaving("pods", "db-0", NS), alongside=True),
-    Case("instance not made yet", "2 of 3 instances", spoil_set(readyReplicas=2)),
+    Case("instance not made yet", "2 of 3 replicas", spoil_set(readyReplicas=2)),
     Case("change under way", "a change is under way", spoil_set(observedGeneration=1)),
     Case("controller silent", "0 of 3", lambda api: api.get("statefulsets", "jewelry-shop-db", NS).update(status={})),
     Case("nothing is there", "There is nothing in", no_pods),

@@ -41,9 +41,9 @@ def _workload(**status: int) -> dict[str, Any]:
     ("item", "complaint"),
     [
         (_workload(), ""),
-        (_workload(readyReplicas=2), "has 2 of 3 instances ready"),
-        (_workload(updatedReplicas=1), "has 3 of 3 instances ready"),
-        (_workload(replicas=4), "has 3 of 3 instances ready"),
+        (_workload(readyReplicas=2), "has 2 of 3 replicas ready"),
+        (_workload(updatedReplicas=1), "has 3 of 3 replicas ready"),
+        (_workload(replicas=4), "has 3 of 3 replicas ready"),
         (_workload(observedGeneration=1), "has not been looked at yet"),
         ({"kind": "Job", "metadata": {}, "status": {}}, "has not finished"),
         ({"kind": "Job", "metadata": {}, "status": {"succeeded": 1}}, ""),
@@ -87,8 +87,8 @@ def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkey
     ("complaints", "powered_s_ago", "by_itself"),
     [
         (["django-1 is not back since its node was powered on"], 5.0, True),
-        (["django has 1 of 3 instances ready"], 5.0, True),
-        (["django has 1 of 3 instances ready"], 3600.0, False),  # nothing has happened for an hour: mend it
+        (["django has 1 of 3 replicas ready"], 5.0, True),
+        (["django has 1 of 3 replicas ready"], 3600.0, False),  # nothing has happened for an hour: mend it
         (["django is missing"], 5.0, False),  # nobody brings back what was removed
         (["django-1 is not back since its node was powered on", "nginx is missing"], 5.0, False),
         ([], 5.0, False),
@@ -109,7 +109,7 @@ def test_where_nobody_knows_when_the_machines_got_their_power_nothing_is_waited_
 ) -> None:
     platform = MagicMock()
     platform.status.return_value.nodes = [NodeState("moon", powered=True, detail="")]
-    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: ["django has 1 of 3 instances ready"])
+    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: ["django has 1 of 3 replicas ready"])
     assert not delivery._Delivery(SHOP, platform).comes_back_by_itself()
 
 

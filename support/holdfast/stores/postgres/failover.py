@@ -117,10 +117,8 @@ def why_late(served: Sequence[Attempt], *, in_place: bool) -> str:
     clinging = {one.instance for one in served if not one.ok and one.instance} - connected
     if connected and not clinging:
         failed = sum(not one.ok for one in served)
-        return (
-            f"instances are overloaded after the return: each confirms writes again, {failed} of {len(served)} failed"
-        )
+        return f"pods are overloaded after the return: each confirms writes again, {failed} of {len(served)} failed"
     if in_place:
-        return "instances keep their connections of before: the leader confirms writes, the application does not"
+        return "pods keep their connections of before: the leader confirms writes, the application does not"
     seen = "the new one confirms writes, the application does not"
-    return f"instances keep talking to the former leader: {seen}"
+    return f"pods keep talking to the former leader: {seen}"

@@ -58,7 +58,7 @@ def _labels(workload: Workload) -> dict[str, str]:
     system, entry = workload.system, workload.entry
     selector = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)["spec"]["selector"]
     if selector.get("matchExpressions"):
-        raise Unknown(f"{entry.name} knows its instances by more than equal labels: no policy can cut off just them")
+        raise Unknown(f"{entry.name} selects its pods by matchExpressions: no policy can cut off just them")
     return dict(selector["matchLabels"])
 
 

@@ -46,7 +46,7 @@ class Change:
     proof: str = ""  # what the supervisor said when it was asked
 
     def __str__(self) -> str:
-        return f"{self.before}, then {', '.join(self.others) or 'nobody else'}; history: {self.history}"
+        return f"{self.before}, then {', '.join(self.others) or 'no other member'}; history: {self.history}"
 
 
 def changes(incident: PostgresFailover) -> Callable[[Deadline], Change]:
@@ -71,7 +71,7 @@ def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
 def is_led_by_another() -> ComplaintMatcher[Change]:
     def complaints(seen: Change) -> list[str]:
         if seen.leads == "nobody":
-            return [f"nobody leads; {seen.proof}"]
+            return [f"no primary; {seen.proof}"]
         if seen.leads == seen.before:
             return [f"{seen.before} still leads; {seen.proof}"]
         if not seen.others:

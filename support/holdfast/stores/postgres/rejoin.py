@@ -48,7 +48,7 @@ def is_taken_over() -> ComplaintMatcher[Synchrony]:
 
     def complaints(seen: Synchrony) -> list[str]:
         if not seen.frozen:
-            raise Unknown("the frozen replica was back before anybody could look who is synchronous")
+            raise Unknown("the frozen replica was back before the synchronous one could be read")
         if seen.record == seen.leader_says == seen.left:
             return []
         return [f"{seen.left} is not the synchronous replica: {seen}"]
@@ -104,7 +104,7 @@ def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
             return [f"{seen.former} is not there"]
         found = _divergence(seen, member)
         if member.label != seen.follower_label:
-            found.append(f"{member.name} has the role {member.label or 'of nobody'} instead of {seen.follower_label}")
+            found.append(f"{member.name} has the role {member.label or '(none)'} instead of {seen.follower_label}")
         found += [text for text in whole.complaints(seen.view) if text not in found]
         found += [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
         return found + [f"it is unknown what {name} has stored" for name, count in seen.rows.items() if count is None]
@@ -157,7 +157,7 @@ def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
             raise Unknown(f"{', '.join(silent)} did not say whether it leads")
         return found
 
-    return without_complaints(f"nobody but {name} leads", complaints)
+    return without_complaints(f"only {name} leads", complaints)
 
 
 def _besides(name: str, names: Sequence[str], what: str) -> list[str]:

@@ -97,7 +97,7 @@ def disputes_in(view: ClusterView) -> list[str]:
     leader = view.leader
     if leader is None and len(view.behind) > 1:
         names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
-        return [f"the address for writes leads to a replica, too: {', '.join(names) or 'nobody knows to which'}"]
+        return [f"the address for writes leads to a replica, too: {', '.join(names) or 'its pod is unknown'}"]
     if leader is None:
         return [f"no member has the address behind the leader name ({view.record_address or 'none'})"]
     found = []
@@ -144,7 +144,7 @@ def asynchrony_in(view: ClusterView) -> list[str]:
     if not synchronous:
         return [f"replicas are asynchronous: no synchronous replica (synchronous_mode is {view.settings.get(MODE)})"]
     if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
-        named, says = view.sync_follower or "nobody", ", ".join(synchronous)
+        named, says = view.sync_follower or "no member", ", ".join(synchronous)
         return [f"the record names {named} as synchronous, the leader {says}"]
     return []
 

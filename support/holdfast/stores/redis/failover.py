@@ -78,7 +78,7 @@ class MasterFailover(Failover):
         """The master before and after, and the unreplicated writes."""
         del limit
         master = redis_of(self.system).view().master
-        after = master.pod.name if master else "nobody"
+        after = master.pod.name if master else "no member"
         how = "in place" if after == self.leader.name else "promotion"
         uncopied = sum(one.outcome == "uncopied" for one in self.traffic.attempts(self.traffic.leading))
         found = [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a replica", str(uncopied))]

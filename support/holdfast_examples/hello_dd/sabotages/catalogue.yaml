@@ -233,7 +233,7 @@
   kind: live
   change: "Service api-gateway: leads to a port where nobody listens"
   must_fail: [WB-101]
-  named_cause: "api-gateway leads to port 9, where nobody listens"
+  named_cause: "api-gateway leads to port 9, where no process listens"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:
@@ -268,7 +268,7 @@
   kind: live
   change: "Deployment api-gateway: all instances on one machine"
   must_fail: [WB-106]
-  named_cause: "every instance was on the lost node"
+  named_cause: "every pod was on the lost node"
   origin: general
   profile: support/holdfast_examples/hello_dd/profiles/store-website.yaml
   steps:

@@ -74,7 +74,7 @@ def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
         found = []
         if silent:
             names = ", ".join(f"{one.name} ({one.told})" for one in silent)
-            found.append(f"instances keep talking to the former leader: {names}")
+            found.append(f"pods keep talking to the former leader: {names}")
         found += [
             f"{one.name} wrote {one.seconds:.1f} s after the new leader"
             for one in followed.follows

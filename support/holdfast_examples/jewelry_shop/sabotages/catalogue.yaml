@@ -10,7 +10,7 @@
   kind: live
   change: "Deployment celery-beat, spec.replicas 0"
   must_fail: [JS-101, JS-402, JS-404, HF-01, HF-04]
-  named_cause: "scheduler celery-beat has 0 of 1 instances"
+  named_cause: "scheduler celery-beat has 0 of 1 replicas"
   origin: "document, troubleshooting (missing pods)"
   steps:
     - patch: {kind: deployment, name: celery-beat, body: {spec: {replicas: 0}}}
@@ -167,7 +167,7 @@
   kind: switch
   change: "pin_leader_address: the application keeps the leader's address it found at start"
   must_fail: [JS-505, JS-507]
-  named_cause: "instances keep talking to the former leader"
+  named_cause: "pods keep talking to the former leader"
   origin: general
   steps: [{switch: pin_leader_address}]
 - id: JS-S-26
@@ -211,7 +211,7 @@
   kind: switch
   change: "ready_needs_cache: readiness fails when the cache does not answer"
   must_fail: [JS-605]
-  named_cause: "all instances taken out of service because the cache was away"
+  named_cause: "all pods taken out of service because the cache was away"
   origin: general
   steps: [{switch: ready_needs_cache}]
 - id: JS-S-34
@@ -509,7 +509,7 @@
   kind: switch
   change: "keep_blocked_connections: who has waited for a lock in vain goes on with the same database member"
   must_fail: [JS-508]
-  named_cause: "instances keep talking to the former leader"
+  named_cause: "pods keep talking to the former leader"
   origin: own
   steps: [{switch: keep_blocked_connections}]
 # Every instance answers at its own port, and nobody reaches one.
@@ -517,7 +517,7 @@
   kind: live
   change: "Service django-service, port 80 leads to port 8001 of the instances"
   must_fail: [JS-103, JS-104]
-  named_cause: "django-service leads to port 8001, where nobody listens"
+  named_cause: "django-service leads to port 8001, where no process listens"
   origin: general
   steps:
     - patch:

@@ -156,7 +156,7 @@ CASES: dict[str, Callable[[], tuple[ComplaintMatcher[Any], Any, Bad]]] = {
             (replace(PRICE, answer="the shop knows no gold price"), "no gold price"),
             (replace(PRICE, age=-1.0), "has not begun"),
             (replace(PRICE, period="2026-01-01T00:00:00Z"), "has not been refreshed since"),
-            (replace(PRICE, age=99.0, causes=["scheduler celery-beat has 0 of 1 instances"]), "0 of 1 instances"),
+            (replace(PRICE, age=99.0, causes=["scheduler celery-beat has 0 of 1 replicas"]), "0 of 1 replicas"),
         ],
     ),
     "periods": lambda: (

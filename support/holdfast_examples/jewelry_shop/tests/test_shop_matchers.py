@@ -275,18 +275,18 @@ CASES: dict[str, Callable[[], Case]] = {
         replace(SERVED, failed=30),
         (replace(SERVED, failed=31, told=["31 x cut"]), "31 of 3000 requests failed: 31 x cut"),
         (replace(SERVED, failed=31, told=["31 x cut"], causes=["all instances out"]), "all instances out; 31 of 3000"),
-        (replace(SERVED, hidden=["e was in service before anybody listened there"]), "before anybody listened"),
+        (replace(SERVED, hidden=["e was an endpoint before its port was open"]), "before its port was open"),
     ),
     "speed": lambda: Case(served.were_served_within(95, 2), SERVED, (replace(SERVED, p95=3.0), "3.00 s")),
     "gap": lambda: Case(
-        served.were_never_all_refused_for(1.0), SERVED, (replace(SERVED, gap=1.2), "nobody was answered for 1.20 s")
+        served.were_never_all_refused_for(1.0), SERVED, (replace(SERVED, gap=1.2), "no request succeeded for 1.20 s")
     ),
     "taken out": lambda: Case(
         served.never_taken_out(),
         served.OutOfService([], 3),
-        (served.OutOfService(["a", "b", "c"], 3), "all instances taken out of service because the cache was away"),
-        (served.OutOfService(["a"], 3), "1 of 3 instances"),
-        (served.OutOfService([], 0), "no instance in service"),
+        (served.OutOfService(["a", "b", "c"], 3), "all pods taken out of service because the cache was away"),
+        (served.OutOfService(["a"], 3), "1 of 3 pods"),
+        (served.OutOfService([], 0), "no pod in service"),
     ),
 }
 
@@ -327,7 +327,7 @@ def test_a_ledger_that_was_read_at_too_few_places_is_unknown() -> None:
 def test_too_few_requests_are_unknown() -> None:
     with pytest.raises(Unknown):
         served.turned_away_at_most(1.0).matches(replace(SERVED, requests=2999))
-    with pytest.raises(Unknown, match="nobody asked"):
+    with pytest.raises(Unknown, match="none was sent"):
         served.were_never_all_refused_for(1.0).matches(replace(SERVED, gap=1.2, pause=0.3))
     with pytest.raises(Unknown, match="not 99 %"):
         served.were_served_within(99, 2).matches(SERVED)

@@ -196,7 +196,7 @@ def test_why_nobody_is_served_stands_first(world: World) -> None:
     seen: Any = world.installation.observer
     seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
     told = ingress_nodes.visit(world.installation).trouble(2)
-    assert told[0] == "notes leads to port 8000, where nobody listens: 10.0.0.0, 10.0.0.1"
+    assert told[0] == "notes leads to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
     assert told[1].startswith("through the Service notes: ")
 
 
@@ -358,7 +358,7 @@ def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> N
     lost = nodes.LostNode(world, fake(), None, nodes.Node("two", {}), entrances=[])
     before = world.installation.parts.ready_pods("server")
     lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
-    assert lost.explain(NOTHING, 60) == ["every instance was on the lost node: server"]
+    assert lost.explain(NOTHING, 60) == ["every pod was on the lost node: server"]
     assert lost.looks() == {}
 
 

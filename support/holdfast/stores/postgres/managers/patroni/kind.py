@@ -52,7 +52,9 @@ def _under_patroni(one: Workload, server: Json, record: Json) -> Found:
     entry["patroni"] = {key: value for key, value in told.items() if value != usual[key].default}
     risks = [*one.risks(server, discovery.ENDANGERED), *_risks_of(one.size, _config(record))]
     if one.size > 1 and not writes:
-        risks.append(f"the address for writes ({entry.get('service', 'there is none')}) leads to copies, too (PG-101)")
+        risks.append(
+            f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too (PG-101)"
+        )
     unseen = [] if role else ["the label of its leader: there is no primary just now, so look again in a minute"]
     return discovery.described(one, "which Patroni fails over", entry, risks, unseen)
 
