@@ -208,7 +208,7 @@ CASES = [
     Case("control plane without power", "carries the control plane", fault=lambda: powerless("holdfast-1")),
     Case("control plane cut off", "carries the control plane", fault=kept_from(NodeCutOff)),
     Case("control plane frozen", "carries the control plane", fault=kept_from(NodeFrozen)),
-    Case("no such machine", "no machine holdfast-9", fault=lambda: powerless("holdfast-9")),
+    Case("no such node", "no node holdfast-9", fault=lambda: powerless("holdfast-9")),
 ]
 
 
