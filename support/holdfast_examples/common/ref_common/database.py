@@ -81,6 +81,7 @@ class Database:
 
     async def _check(self, connection: AsyncConnection[DictRow]) -> None:
         with self._using():
+            await connection.set_autocommit(False)  # a check that was cancelled leaves it on: no transaction would hold
             await AsyncConnectionPool.check_connection(connection)
 
     @contextmanager
