@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
+from itertools import cycle, islice
 from pathlib import Path
 from typing import TypeVar
 
@@ -23,13 +24,18 @@ PYTHON = Path(sys.base_prefix, "bin", "python3")  # the one of the tests would b
 LONGEST_S = 60.0  # for a program to start or to end on a busy machine; a second is usual
 LOOK_S = 0.05  # between two looks at something that takes its time
 _SHARED = Path(sys.prefix, "reference-packages")  # installed and compiled once for all workers of pytest
+_FIRST_PORT, _PORTS, _WORKERS = 12_000, 1000, 20  # below 32768, from where Linux takes those of outgoing connections
+_WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw")) % _WORKERS
+_ports = cycle(range(_FIRST_PORT + _WORKER * _PORTS, _FIRST_PORT + (_WORKER + 1) * _PORTS))
 T = TypeVar("T")
 
 
 def free_port() -> int:
-    """A port that nobody has right now."""
-    with socket.create_server((HERE, 0)) as server:
-        return int(server.getsockname()[1])
+    """A port that is free now, and stays so until its program has started: no other worker or connection gets it."""
+    for port in islice(_ports, _PORTS):
+        with suppress(OSError), socket.create_server(("", port)):
+            return port
+    raise OSError("no port is free")
 
 
 def until(look: Callable[[], T], within_s: float = LONGEST_S) -> T:
