@@ -13,6 +13,8 @@ from typing import Generic, Protocol, TypeVar, cast
 from hamcrest.core.matcher import Matcher
 from hamcrest.core.string_description import StringDescription
 
+from holdfast.base.matchers.base import ComplaintMatcher, Final
+
 T = TypeVar("T")
 
 _FIRST_PAUSE = 0.25  # first poll interval, so that a quick recovery is seen quickly
@@ -131,8 +133,8 @@ def eventually(
     another poll; others propagate. `pause` waits between polls; by default the interval grows from 0.25 s to 0.5 s, and
     to 2 s if polls are slow.
 
-    After the deadline one last poll decides. Raises Broken with the timeline, or Unknown if every poll failed or the
-    last came too late to say anything about the deadline.
+    A Final complaint ends the wait at once. After the deadline one last poll decides. Raises Broken with the timeline,
+    or Unknown if every poll failed or the last came too late to say anything about the deadline.
     """
     look: _Poller[T] = _Poller(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
@@ -143,7 +145,9 @@ def eventually(
             if look.elapsed > _SLOW_SHARE * within:
                 remark(f"{reason}: took {look.elapsed:.1f} s of {within:g} s")
             return look.last
-        wait(deadline)
+        if look.hopeless:
+            raise look.failure(reason, "waiting cannot change it")
+        wait(Deadline(deadline.left(at_most=lasting - look.right_for), clock))  # not beyond the end of `lasting`
     look.once(Deadline(_LAST_LOOK, clock))
     if look.right_for >= lasting:
         if look.elapsed > within + _LATEST_LOOK:
@@ -188,9 +192,21 @@ def mismatch(matcher: Matcher[T], value: T) -> str:
     return str(text)
 
 
-def steadily(seconds: float) -> Callable[[Deadline], None]:
+def steadily(seconds: float, clock: Clock = SYSTEM_CLOCK) -> Callable[[Deadline], None]:
     """A fixed poll interval, for short waits where the moment matters."""
-    return lambda deadline: SYSTEM_CLOCK.sleep(deadline.left(at_most=seconds))
+    return lambda deadline: clock.sleep(deadline.left(at_most=seconds))
+
+
+def briskly(seconds: float) -> Callable[[Deadline], None]:
+    """A short poll interval, but as long as the poll itself has taken, up to the longest one."""
+    begun = SYSTEM_CLOCK.now()
+
+    def wait(deadline: Deadline) -> None:
+        nonlocal begun
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=max(seconds, min(_LONGEST_PAUSE, SYSTEM_CLOCK.now() - begun))))
+        begun = SYSTEM_CLOCK.now()
+
+    return wait
 
 
 def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
@@ -217,6 +233,7 @@ class _Poller(Generic[T]):
         self._right_since = float("inf")  # on that clock
         self._good: list[T] = []  # the last good observation, or nothing
         self._error: Exception | None = None
+        self.hopeless = False  # whether a complaint was Final
         self.timeline = Timeline()
 
     @property
@@ -245,7 +262,11 @@ class _Poller(Generic[T]):
         self._error = None
         told = isinstance(self.last, list) and self.last and all(isinstance(one, str) for one in self.last)
         self.timeline.add(self.elapsed, "; ".join(cast(list[str], self.last)) if told else str(self.last))
-        right = self._matcher.matches(self.last)
+        if isinstance(self._matcher, ComplaintMatcher):
+            found = self._matcher.complaints(self.last)
+            right, self.hopeless = not found, any(isinstance(one, Final) for one in found)
+        else:
+            right = self._matcher.matches(self.last)
         self._right_since = min(self._right_since, self._clock.now()) if right else float("inf")
 
     def failure(self, reason: str, duration: str) -> Exception:

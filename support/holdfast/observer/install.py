@@ -7,6 +7,7 @@ import hashlib
 import importlib.metadata
 import io
 import json
+import re
 import zipfile
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -37,6 +38,13 @@ _ASKED = "holdfast.dev/asked-again"
 REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
 _EARLY = "looking up service account"  # a new namespace has none yet: its controller tries again
 _PULL_S = 90.0  # seconds in which a node tries several times to get an image: one failure may be chance
+# The kubelet's and the registries' words for what another try cannot change: name, route, credentials, policy.
+_NEVER_PULLED = re.compile(
+    r"not ?found|manifest unknown|name unknown|access denied|unauthorized|40[13] |no match for platform|no such host"
+    r"|network is unreachable"
+    r"|invalid reference|couldn't parse image|pull policy of never|x509|HTTP response to HTTPS",
+    re.IGNORECASE,
+)
 _DIGEST_LENGTH = 16  # hexadecimal digits; enough to tell two versions of a few files apart
 
 
@@ -88,7 +96,7 @@ class Workload:
         def observe(deadline: Deadline) -> _Rollout:
             rollout = self._look(cluster, digest)
             passed = within - deadline.left()
-            if rollout.no_image and passed > _PULL_S:
+            if rollout.no_image and (passed > _PULL_S or _NEVER_PULLED.search(rollout.no_image)):
                 sentence = (
                     f"The suite's {self.name} does not run, because no node can pull its image ({rollout.no_image})."
                 )

@@ -243,3 +243,22 @@ def test_an_image_that_no_machine_gets_is_named_with_the_remedy(monkeypatch: pyt
         NotInstalled, match=r'no node can pull its image \(Back-off pulling image "python"\).*observer.image'
     ):
         observer.Observer(api.cluster()).ensure(Source(), 0)
+
+
+@pytest.mark.parametrize(
+    ("message", "at_once"),
+    [
+        ('failed to resolve reference "python:9": python:9: not found', True),
+        ("pull access denied, repository does not exist or may require authorization", True),
+        ("dial tcp: lookup registry.example.test: no such host", True),
+        ("dial tcp: i/o timeout", False),
+        ("429 Too Many Requests", False),
+    ],
+)
+def test_an_image_that_no_retry_can_pull_is_told_at_once(message: str, at_once: bool) -> None:
+    api = installed({"a": True}, {"a": False})
+    waiting = {"reason": "ErrImagePull", "message": message}
+    api.get("pods", "on-a", NAMESPACE)["status"]["containerStatuses"] = [{"state": {"waiting": waiting}}]
+    with pytest.raises(NotInstalled) as raised:
+        observer.Observer(api.cluster()).ensure(Source(), 0.3)
+    assert ("no node can pull" in str(raised.value)) is at_once

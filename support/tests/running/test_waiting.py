@@ -7,6 +7,7 @@ from itertools import pairwise
 import pytest
 from hamcrest import equal_to, greater_than
 
+from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually, throughout
 
 
@@ -164,3 +165,9 @@ def test_what_could_not_be_seen_did_not_hold() -> None:
 
     with pytest.raises(NotYet):
         throughout(observe, equal_to(True), 10, "calm", clock=FakeClock())
+
+
+def test_what_waiting_cannot_change_is_told_at_once() -> None:
+    sights = iter([["a replica is missing"], ["a replica is missing", Final("fsync is off")], []])
+    with pytest.raises(Broken, match=r"waiting cannot change it.*\n.*fsync is off"):
+        eventually(lambda _: next(sights), without_complaints("no risk", list), 600, "Data can be lost")

@@ -14,6 +14,12 @@ T = TypeVar("T")
 _SHOWN = 8  # complaints spelled out; more are counted, because a reader needs the pattern and not the list
 
 
+class Final(str):
+    """A complaint that waiting cannot mend, such as one about a setting."""
+
+    __slots__ = ()
+
+
 class ComplaintMatcher(BaseMatcher[T], Generic[T]):
     """Matches when `complaints` finds none; the mismatch is the complaints themselves."""
 

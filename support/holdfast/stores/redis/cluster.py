@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any, cast
 
-from holdfast.base.matchers import ComplaintMatcher
+from holdfast.base.matchers import ComplaintMatcher, Final
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.processes import unstoppable
@@ -38,6 +38,7 @@ SERVER = Processes("cache", """cache() { tree "$(root '(redis|valkey|keydb)-serv
 _ASK_S = 3.0  # a server that is well answers in milliseconds; a paused one must not hold up the view of the others
 _ALL_KEYS = 1_000_000  # far above what 32 MB can hold
 _HELD_S = 1.0  # a paused server does not answer at all, any other within milliseconds
+_UNWRITTEN = "cannot write its append-only file"  # the only risk that is no setting
 
 
 class _Answering(Workload):
@@ -178,7 +179,8 @@ class Redis(_Answering, Store):
         found = []
         for pod in pods:
             try:
-                found += [f"{pod.name} {risk}"] if (risk := self._risk(pod)) else []
+                risk = self._risk(pod)
+                found += [(str if risk == _UNWRITTEN else Final)(f"{pod.name} {risk}")] if risk else []
             except (ObserverError, RespError) as error:
                 self.access.judge([pod], {pod.name: self.why_silent(pod.name, pod.ip, error)})
                 raise
@@ -190,7 +192,7 @@ class Redis(_Answering, Store):
             body = self.system.cluster.get("pods", pod.name, self.system.namespace)
             if mounts_only_ephemeral(body, self.entry.container):
                 return "has its append-only file on no persistent volume: a new pod comes back empty"
-            return "" if facts.get("aof_last_write_status", "ok") == "ok" else "cannot write its append-only file"
+            return "" if facts.get("aof_last_write_status", "ok") == "ok" else _UNWRITTEN
         try:
             save = _pairs(self.ask_server(pod, ["CONFIG", "GET", "save"])[0]).get("save")
         except RespError:  # CONFIG is renamed or forbidden, and would only choose the words

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.scenario.workloads import Pod
 
 _HIGHEST_LAG_S = 1  # seconds since a replica was last heard of
@@ -91,7 +91,8 @@ def disputes_in(view: CacheView) -> list[str]:
 def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
     """What is missing for another server to take over: a replica, a Sentinel, or what one knows of the others."""
     found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} Sentinels instead of {watchers}"]
-    found += [*sentinels_without_replicas(view.watchers), *alone(view.watchers)]
+    too_few = any(one.quorum > max(watchers, len(view.watchers)) for one in view.watchers)  # even when all are there
+    found += [*sentinels_without_replicas(view.watchers), *map(Final if too_few else str, alone(view.watchers))]
     for watcher in view.watchers:
         name = watcher.pod.name
         if watcher.error:
