@@ -7,6 +7,7 @@ from collections.abc import Callable
 from holdfast.calls import proxy_faults
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.incident import lasting
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import BehaveContext, World
 
@@ -32,10 +33,22 @@ def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
 @when("{victim:Victim} {trouble:Trouble} for {span:Duration}", disruptive=True)
 def victim_is_in_trouble(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
     """Something fails and comes back by itself after this time, while customers go on."""
-    victim.suffer(context.world, trouble, span)
+    lasting(context.world, lambda: victim.suffer(context.world, trouble, span))
+
+
+@when("{victim:Victim} {trouble:Trouble} for up to {span:Duration}", disruptive=True)
+def victim_is_in_trouble_until_judged(context: BehaveContext, victim: Victim, trouble: str, span: Duration) -> None:
+    """The same, but it ends earlier when its effect has been judged."""
+    lasting(context.world, lambda: victim.suffer(context.world, trouble, span), up_to=True)
 
 
 @when("the {service:Part} answers {late:Duration} late for {span:Duration}", disruptive=True)
 def service_answers_late(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
     """Every call to it takes so much longer, as on a slow network, while customers go on."""
-    proxy_faults.delay(context.world, service, late, span)
+    lasting(context.world, lambda: proxy_faults.delay(context.world, service, late, span))
+
+
+@when("the {service:Part} answers {late:Duration} late for up to {span:Duration}", disruptive=True)
+def service_answers_late_until_judged(context: BehaveContext, service: str, late: Duration, span: Duration) -> None:
+    """The same, but it ends earlier when its effect has been judged."""
+    lasting(context.world, lambda: proxy_faults.delay(context.world, service, late, span), up_to=True)

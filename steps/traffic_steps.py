@@ -42,7 +42,7 @@ def data_is_saved(context: BehaveContext, store: str) -> None:
 @then("no customer was turned away")
 def no_customer_was_turned_away(context: BehaveContext) -> None:
     """Every request since the first failure or change was answered as it should be."""
-    seen = served.served(context.world)
+    seen = served.served(context.world, only_none_failed=context.world.ending)
     reason = f"{seen.everybody.failed} of {seen.everybody.requests} customers were turned away"
     expect(seen, served.turned_away_at_most(0), reason)
 

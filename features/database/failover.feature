@@ -25,7 +25,7 @@ Feature: Automatic failover of any database
 
     @DB-103 @DB-104 @DB-105 @critical @disruptive @needs.freezing
     Scenario: Another database takes over when the leader hangs, and only one leads
-      When the leading database freezes for 60 seconds
+      When the leading database freezes for up to 60 seconds
       Then the database accepts new data again within 30 seconds
       And another database leads
       And the database is complete again within 120 seconds
@@ -51,7 +51,7 @@ Feature: Automatic failover of any database
 
     @DB-107 @disruptive @needs.freezing
     Scenario: Data can be saved again within ten seconds after a copy hangs
-      When the first copy of the database freezes for 40 seconds
+      When the first copy of the database freezes for up to 40 seconds
       Then the database accepts new data again within 10 seconds
       And the database is complete again within 120 seconds
       And the data that the database has confirmed is still there

@@ -9,54 +9,40 @@ Feature: Automatic failover of a database
   Background:
     Given data is being saved in the database all the time
 
-  Rule: Data can be saved again soon after the loss of the leader
+  Rule: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
 
-    @PG-102 @critical @disruptive
-    Scenario Outline: Data can be saved again soon after the leading database <loss>
-      When the leading database <loss>
-      Then the database accepts new data again within 30 seconds
-      And the database is complete again within 120 seconds
-
-      Examples: Ways to lose the leader
-        | loss                      |
-        | crashes                   |
-        | is killed without warning |
-
-    @PG-103 @critical @disruptive @needs.freezing
-    Scenario: Another database takes over when the leader hangs
-      When the leading database freezes for 60 seconds
-      Then the database accepts new data again within 30 seconds
-      And another database leads
-      And the database is complete again within 120 seconds
-
-  Rule: Also after a slow takeover nothing confirmed is lost, and only one database leads
-
-    @PG-104 @critical @disruptive
-    Scenario: Nothing confirmed is lost when the leading database is killed
+    @PG-102 @PG-104 @critical @disruptive
+    Scenario: Saving goes on and nothing is lost when the leading database is killed without warning
       When the leading database is killed without warning
-      Then the database is complete again within 120 seconds
+      Then the database accepts new data again within 30 seconds
+      And the database is complete again within 120 seconds
       And the data that the database has confirmed is still there
 
-    @PG-104 @PG-105 @critical @disruptive @needs.freezing
-    Scenario: Only one database leads when a leader that hung goes on
-      When the leading database freezes for 60 seconds
-      Then the database is complete again within 120 seconds
-      And the data that the database has confirmed is still there
-      And there was never more than one leading database
-
-    @PG-104 @critical @disruptive
-    Scenario: Nothing confirmed is lost when the leader crashes and then every database is restarted
+    @PG-102 @PG-104 @critical @disruptive
+    Scenario: Saving goes on and nothing is lost when the leading database crashes, even after a restart of all
       When the leading database crashes
-      Then the database is complete again within 120 seconds
+      Then the database accepts new data again within 30 seconds
+      And the database is complete again within 120 seconds
       And the data that the database has confirmed is still there
       When every database is restarted
       Then the data that the database has confirmed is still there
+
+  Rule: Also after a slow takeover nothing confirmed is lost, and only one database leads
+
+    @PG-103 @PG-104 @PG-105 @critical @disruptive @needs.freezing
+    Scenario: Another database takes over when the leader hangs, and only one leads
+      When the leading database freezes for up to 60 seconds
+      Then the database accepts new data again within 30 seconds
+      And another database leads
+      And the database is complete again within 120 seconds
+      And the data that the database has confirmed is still there
+      And there was never more than one leading database
 
     @PG-104 @PG-105 @disruptive @needs.freezing @needs.postgres.patroni
     Scenario: Only one database confirms writes even when the watchdog of the leader hangs
       The watchdog is the program that watches the leading database.
 
-      When the watchdog of the leading database freezes for 60 seconds
+      When the watchdog of the leading database freezes for up to 60 seconds
       Then the database is complete again within 120 seconds
       And the data that the database has confirmed is still there
       And there was never more than one leading database
@@ -73,7 +59,7 @@ Feature: Automatic failover of a database
 
     @PG-107 @disruptive @needs.freezing
     Scenario: Data can be saved again within ten seconds after a copy hangs
-      When the first copy of the database freezes for 40 seconds
+      When the first copy of the database freezes for up to 40 seconds
       Then the database accepts new data again within 10 seconds
       And the database is complete again within 120 seconds
       And the data that the database has confirmed is still there

@@ -23,7 +23,7 @@ Feature: A database survives the loss of a machine, and of all its parts
     @PG-108 @critical @destructive @needs.nodes.3 @needs.node_network @needs.postgres.failover
     Scenario: A leading database that is cut off stops confirming writes, and none is lost
       Given a program on this machine keeps writing to the leading database
-      When the machine of the leading database is cut off from the network for 50 seconds
+      When the machine of the leading database is cut off from the network for up to 50 seconds
       Then the database accepts new data again within 45 seconds
       And another database leads
       And the database is complete again within 120 seconds

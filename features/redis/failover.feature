@@ -6,49 +6,39 @@ Feature: Automatic failover of a cache
   leader has come back. Otherwise people lose their sign-ins and their unfinished
   work while they are at it.
 
-  Rule: Data can be saved again soon after the loss of the leader
+  Rule: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
 
     Background:
       Given data is being saved in the cache all the time
 
-    @RD-102 @critical @disruptive
-    Scenario Outline: The cache accepts new data again soon after its leader <loss>
-      When the leading cache server <loss>
+    @RD-102 @RD-104 @critical @disruptive
+    Scenario: The cache accepts new data again and nothing is lost when its leader crashes
+      When the leading cache server crashes
       Then the cache accepts new data again within 30 seconds
+      And the cache is complete again within 120 seconds
+      And the data that the cache has confirmed is still there
 
-      Examples: Ways to lose the leader
-        | loss                      |
-        | crashes                   |
-        | is killed without warning |
+    @RD-102 @RD-104 @critical @disruptive
+    Scenario: The cache accepts new data again and nothing is lost when its leader is killed without warning
+      When the leading cache server is killed without warning
+      Then the cache accepts new data again within 30 seconds
+      And the cache is complete again within 120 seconds
+      And the data that the cache has confirmed is still there
 
-    @RD-103 @critical @disruptive
-    Scenario: Another cache server takes over when the leader hangs
-      When the leading cache server stops answering for 60 seconds
+    @RD-103 @RD-104 @critical @disruptive
+    Scenario: Another cache server takes over when the leader hangs, and nothing is lost
+      When the leading cache server stops answering for up to 60 seconds
       Then another cache server leads within 30 seconds
       And the cache accepts new data again within 30 seconds
       And the cache is complete again within 60 seconds
+      And the data that the cache has confirmed is still there
 
     @RD-106 @disruptive
     Scenario: Another cache server takes over even when a watcher is away
-      When an instance of the cache watcher is stopped for 120 seconds
-      And the leading cache server stops answering for 60 seconds
+      When an instance of the cache watcher is stopped for up to 120 seconds
+      And the leading cache server stops answering for up to 60 seconds
       Then another cache server leads within 30 seconds
       And the cache accepts new data again within 30 seconds
-
-  Rule: Also after a slow takeover nothing confirmed is lost
-
-    @RD-104 @critical @disruptive
-    Scenario Outline: Nothing confirmed is lost when the leading cache server <loss>
-      Given data is being saved in the cache all the time
-      When the leading cache server <loss>
-      Then the cache is complete again within 120 seconds
-      And the data that the cache has confirmed is still there
-
-      Examples: Ways to lose the leader
-        | loss                           |
-        | crashes                        |
-        | is killed without warning      |
-        | stops answering for 60 seconds |
 
   Rule: A cache server comes back with everything that it had
 

@@ -16,6 +16,7 @@ requirements:
   evidence: writers inside the cluster that find the leader before each write
   limit: 30 s, seen by the writers as a lower and an upper bound
   harm: disruptive
+  judged_by: [accepts new data again]
 - id: DB-103
   capability: Failover
   title: When the leader hangs, another database takes over, and the old one copies it when it is back.
@@ -23,6 +24,7 @@ requirements:
   evidence: as DB-102; the members name another leader, which has confirmed a write
   limit: 30 s, and 120 s until all copy the new leader
   harm: disruptive
+  judged_by: [accepts new data again, another database leads, is complete again]
 - id: DB-104
   capability: Failover
   title: Everything that was confirmed is still there, on every database, also after the old leader has come back.
@@ -30,6 +32,7 @@ requirements:
   evidence: the settings; every confirmed write is looked for on every member afterwards
   limit: none lost, of at least 200 before and 200 after the failure
   harm: disruptive
+  judged_by: [is complete again, is still there]
 - id: DB-105
   capability: Failover
   title: At no time do two databases confirm writes.
@@ -37,6 +40,7 @@ requirements:
   evidence: the member and the term of every confirmation; the members are watched for 20 s afterwards
   limit: none
   harm: disruptive
+  judged_by: [never more than one]
 - id: DB-106
   capability: Failover
   title: A planned change of the leader interrupts writing for five seconds at most.

@@ -5,6 +5,8 @@
 #   evidence  what independent observation proves the promise
 #   limit     the usual one; a profile may change it (`limits`), with a reason, and the report says so
 #   harm      none | disruptive (undone afterwards, runs alone) | destructive (data is lost if the promise is broken)
+#   judged_by where one fault serves several promises: words of the Then steps that judge this one; the lowest id wins
+#   formerly  the name of an earlier scenario, by which --name still selects this promise -> the name of today's
 # Where confirmed writes are not copied, PG-102 to PG-109 stop nothing unless the profile allows the loss of data (`allow`).
 
 requirements:
@@ -39,6 +41,12 @@ requirements:
     writes; another leader, or the same one restarted, and the report says which
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
+  judged_by: [accepts new data again]
+  formerly:
+    Data can be saved again soon after the leading database crashes:
+      Saving goes on and nothing is lost when the leading database crashes, even after a restart of all
+    Data can be saved again soon after the leading database is killed without warning:
+      Saving goes on and nothing is lost when the leading database is killed without warning
 - id: PG-103
   capability: Failover
   title: When the leader does not answer any more, another database takes over.
@@ -46,6 +54,10 @@ requirements:
   evidence: as PG-102; the former leader copies the new one when it is back
   limit: 30 s
   harm: disruptive
+  judged_by: [accepts new data again, another database leads, is complete again]
+  formerly:
+    Another database takes over when the leader hangs:
+      Another database takes over when the leader hangs, and only one leads
 - id: PG-104
   capability: Failover
   title: Every confirmed write is stored exactly once in every database, even after the old leader has come back.
@@ -55,6 +67,14 @@ requirements:
     what the writers were told beside what each database has, when all are back, and after a last restart of all of them
   limit: none lost, doubled or altered, of at least 200 before and 200 after the failure
   harm: disruptive
+  judged_by: [is complete again, is still there]
+  formerly:
+    Nothing confirmed is lost when the leading database is killed:
+      Saving goes on and nothing is lost when the leading database is killed without warning
+    Nothing confirmed is lost when the leader crashes and then every database is restarted:
+      Saving goes on and nothing is lost when the leading database crashes, even after a restart of all
+    Only one database leads when a leader that hung goes on:
+      Another database takes over when the leader hangs, and only one leads
 - id: PG-105
   capability: Failover
   title: Two databases never take writes at the same time.
@@ -62,6 +82,10 @@ requirements:
   evidence: who confirmed which write, and on which timeline
   limit: not for a moment
   harm: disruptive
+  judged_by: [never more than one]
+  formerly:
+    Only one database leads when a leader that hung goes on:
+      Another database takes over when the leader hangs, and only one leads
 - id: PG-106
   capability: Failover
   title: A planned change of the leader interrupts writes for five seconds at most.

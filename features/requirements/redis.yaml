@@ -6,6 +6,7 @@
 #   evidence  what independent observation proves the promise
 #   limit     the usual one; a profile may change it (`limits`), with a reason, and the report says so
 #   harm      none | disruptive (undone afterwards, runs alone)
+#   judged_by, formerly  as in postgres.yaml
 # After a crash a server without append-only file comes back empty or with its last snapshot, and its copies follow. Then
 # RD-102 to RD-106 stop nothing unless the profile allows the loss of data (`allow`).
 
@@ -37,6 +38,12 @@ requirements:
     writes that a copy has, and the report says how long no write at all was accepted
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
+  judged_by: [accepts new data again]
+  formerly:
+    The cache accepts new data again soon after its leader crashes:
+      The cache accepts new data again and nothing is lost when its leader crashes
+    The cache accepts new data again soon after its leader is killed without warning:
+      The cache accepts new data again and nothing is lost when its leader is killed without warning
 - id: RD-103
   capability: Failover
   title: When the leader does not answer any more, another server takes over, and the old one copies it when it is back.
@@ -44,6 +51,10 @@ requirements:
   evidence: as RD-102; every watcher names the same other server
   limit: 30 s, and 60 s until everybody copies the new leader
   harm: disruptive
+  judged_by: [accepts new data again, another cache server leads, is complete again]
+  formerly:
+    Another cache server takes over when the leader hangs:
+      Another cache server takes over when the leader hangs, and nothing is lost
 - id: RD-104
   capability: Failover
   title: Everything that was confirmed with a copy is still there, even after the old leader has come back.
@@ -53,6 +64,14 @@ requirements:
     server afterwards
   limit: none lost, of at least 200 before and 200 after the failure
   harm: disruptive
+  judged_by: [is complete again, is still there]
+  formerly:
+    Nothing confirmed is lost when the leading cache server crashes:
+      The cache accepts new data again and nothing is lost when its leader crashes
+    Nothing confirmed is lost when the leading cache server is killed without warning:
+      The cache accepts new data again and nothing is lost when its leader is killed without warning
+    Nothing confirmed is lost when the leading cache server stops answering for 60 seconds:
+      Another cache server takes over when the leader hangs, and nothing is lost
 - id: RD-105
   capability: Failover
   title: A value survives the restart of the server that holds it.

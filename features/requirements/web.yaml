@@ -40,8 +40,8 @@ requirements:
   source: general
   priority: P0
   evidence: >-
-    customers from the first instance on that leaves until the last one is replaced, for a minute at least; more of them
-    come while that lasts, and fewer than 100 in that time prove nothing
+    customers from the first instance on that leaves until the last one is replaced, and on until they are 3000; more of
+    them come while that lasts, and fewer than 100 in that time prove nothing
   limit: 0 failed of at least 3000
   harm: disruptive
 - id: WB-103

@@ -13,8 +13,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from holdfast.base.catalogue import promises
 from holdfast.base.feature_files import Unreadable, read
 from holdfast.base.paths import project_dir
+from holdfast.runner.shared_faults import owners
 from holdfast.runner.tags import find, promise_ids
 from support.tests.step_lint import check_steps
 
@@ -164,6 +166,9 @@ class _Check:
             yield self._found(
                 scenario.line, "names no promise: add the id of one, such as @JS-504, from features/requirements"
             )
+        shared = [one for one in promise_ids(own) if promises()[one].judged_by]
+        if len(shared) > 1 and "smoke" not in own and not all(map(owners, getattr(scenario, "scenarios", [scenario]))):
+            yield self._found(scenario.line, "each Then needs a promise, and each promise a Then: see `judged_by`")
         for table in tables or [None]:
             words = {str(tag) for tag in scenario.effective_tags} | {str(tag) for tag in (table.tags if table else [])}
             if "smoke" in words and words & {"disruptive", "destructive", "nightly"}:

@@ -14,8 +14,8 @@ Feature: Readiness of the platform for models
     Scenario: Two parts that do no work are both named
       The status pages of both parts stay green meanwhile.
 
-      When the simulator fails for 30 seconds
-      And the usage service fails for 30 seconds
+      When the simulator fails for up to 30 seconds
+      And the usage service fails for up to 30 seconds
       And the health of the platform is looked up
       Then the health check names the simulator and the usage service, and nothing else
 

@@ -37,7 +37,7 @@ Feature: Services working together
     @BS-342 @disruptive @needs.own.clusters
     Scenario Outline: The operator can go on when the <service> is back
       Given the operator has filled in the form for <order>
-      When every instance of the <service> is stopped for 30 seconds
+      When every instance of the <service> is stopped for up to 30 seconds
       And the operator <goes on>
       Then it is refused because the <service> is away
       And every answer comes within 10 seconds
@@ -73,7 +73,7 @@ Feature: Services working together
     Scenario Outline: No step is lost when <failure>
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
-      And <failure> for 15 seconds
+      And <failure> for up to 15 seconds
       Then every step is reported within 30 seconds after the failure has ended
       And the model runs exactly once, with the settings that were entered
 

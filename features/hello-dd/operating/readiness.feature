@@ -25,7 +25,7 @@ Feature: Readiness
 
     @HD-301 @disruptive
     Scenario Outline: The health check names the <service> while it is stopped
-      When every instance of the <service> is stopped for 20 seconds
+      When every instance of the <service> is stopped for up to 20 seconds
       And the health check of the store is looked up
       Then the health check says that only the <service> does not work
 

@@ -63,15 +63,15 @@ Feature: Orders
 
     @HD-144 @critical @disruptive @needs.fault_proxy
     Scenario: The pieces are back in stock before the customer is told
-      When the price service fails for 20 seconds
+      When the price service fails for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service fails
       And 10 pieces are left
 
     @HD-144 @disruptive @needs.fault_proxy
     Scenario: Pieces that cannot be given back at once are given back later
-      When the price service fails for 20 seconds
-      And giving pieces back fails for 20 seconds
+      When the price service fails for up to 20 seconds
+      And giving pieces back fails for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service fails
       And 10 pieces are left again within 10 seconds after the failure has ended

@@ -23,8 +23,8 @@ Feature: Product pages
 
     @HD-122 @disruptive @needs.fault_proxy
     Scenario: Stock and price are looked up at the same time
-      When the stock service answers 400 milliseconds late for 20 seconds
-      And the price service answers 400 milliseconds late for 20 seconds
+      When the stock service answers 400 milliseconds late for up to 20 seconds
+      And the price service answers 400 milliseconds late for up to 20 seconds
       And a customer opens the page of the product
       Then the right stock and price are shown
       And every answer comes within 650 milliseconds
@@ -44,7 +44,7 @@ Feature: Product pages
 
     @HD-124 @critical @disruptive @needs.fault_proxy
     Scenario Outline: While the <service> fails, a page still shows the <other>
-      When the <service> fails for 20 seconds
+      When the <service> fails for up to 20 seconds
       And a customer opens the page of the product
       Then the right <other> is shown, and the other figure is marked as missing
       And every answer comes within 2 seconds
@@ -56,8 +56,8 @@ Feature: Product pages
 
     @HD-124 @disruptive @needs.fault_proxy
     Scenario: A page with neither stock nor price is refused
-      When the stock service fails for 20 seconds
-      And the price service fails for 20 seconds
+      When the stock service fails for up to 20 seconds
+      And the price service fails for up to 20 seconds
       And a customer opens the page of the product
       Then it is refused because stock and price are missing
 
@@ -92,6 +92,6 @@ Feature: Product pages
 
     @HD-161 @disruptive @needs.fault_proxy
     Scenario: While the price service fails, the stock of each product is still shown
-      When the price service fails for 20 seconds
+      When the price service fails for up to 20 seconds
       And a customer checks 8 products at once
       Then the right stock is shown, and the other figure is marked as missing

@@ -36,7 +36,7 @@ Feature: Stock reports
     @HD-182 @disruptive @needs.fault_proxy
     Scenario: Without the stock service a report fails, and the next one succeeds
       Given 10 pieces of a product are in stock at 45.00
-      When the stock service fails for 30 seconds
+      When the stock service fails for up to 30 seconds
       And the manager orders a stock report
       Then the report is marked as failed within 60 seconds because of the stock service
       When the manager orders a stock report after the failure has ended

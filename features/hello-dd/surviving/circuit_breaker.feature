@@ -11,7 +11,7 @@ Feature: Broken services are left alone
 
     @HD-281 @critical @disruptive @needs.fault_proxy
     Scenario: After five failures in a row the price service gets no more calls
-      When the price service fails for 20 seconds
+      When the price service fails for up to 20 seconds
       And 5 customers open the page of the product at each instance of the gateway
       Then the right stock is shown, and the other figure is marked as missing
       When 20 customers open the page of the product one after the other
@@ -37,6 +37,6 @@ Feature: Broken services are left alone
 
     @HD-284 @disruptive @needs.fault_proxy
     Scenario: The price service is still used while the stock service fails
-      When the stock service fails for 20 seconds
+      When the stock service fails for up to 20 seconds
       And 20 customers open the page of the product one after the other
       Then the right price is shown, and the other figure is marked as missing

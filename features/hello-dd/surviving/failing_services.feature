@@ -11,7 +11,7 @@ Feature: Failing and slow services
 
     @HD-221 @critical @disruptive @needs.fault_proxy
     Scenario Outline: An order is refused clearly when the price service <trouble>
-      When the price service <trouble> for 20 seconds
+      When the price service <trouble> for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service <trouble>
       And the message is clear and has no technical details
@@ -73,13 +73,13 @@ Feature: Failing and slow services
     Scenario: Nobody notices a service that fails and works by turns
       Engineers call this flapping. No two calls in a row fail, so the gateway must go on calling the service.
 
-      When the price service fails every other call for 20 seconds
+      When the price service fails every other call for up to 20 seconds
       And 20 customers open the page of the product one after the other
       Then the right stock and price are shown
 
     @HD-261 @disruptive @needs.fault_proxy
     Scenario: A service that fails all the time is called only twice for one page
-      When the price service cannot be reached for 20 seconds
+      When the price service cannot be reached for up to 20 seconds
       And a customer opens the page of the product
       Then the right stock is shown, and the other figure is marked as missing
       And the price service was called twice for each request

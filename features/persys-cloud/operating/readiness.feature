@@ -23,7 +23,7 @@ Feature: Readiness of the cloud
 
     @PC-101 @disruptive
     Scenario: A scheduler that starts without the database is not ready
-      When every instance of the database is stopped for 50 seconds
+      When every instance of the database is stopped for up to 50 seconds
       And one scheduler is replaced
       Then only the new scheduler is not ready, and it names what is missing
       And every part is ready again within 15 seconds after the failure has ended
@@ -31,7 +31,7 @@ Feature: Readiness of the cloud
     @PC-101 @disruptive
     Scenario: An agent without its engine is not ready
       Given a web server is running
-      When the engine of this server freezes for 40 seconds
+      When the engine of this server freezes for up to 40 seconds
       Then only the agent of this server is not ready, and it names what is missing
       And every part is ready again within 15 seconds after the failure has ended
 

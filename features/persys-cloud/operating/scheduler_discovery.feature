@@ -55,7 +55,7 @@ Feature: Finding the schedulers
       The web server is stopped while the leader is frozen.
 
       Given a web server is running
-      When the leading scheduler freezes for 10 seconds
+      When the leading scheduler freezes for up to 10 seconds
       And the web server is stopped on its server
       Then another scheduler leads within 6 seconds
       And service discovery names exactly the schedulers that work within 8 seconds

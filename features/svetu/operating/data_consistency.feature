@@ -54,7 +54,7 @@ Feature: Data consistency
 
     @SV-411 @disruptive
     Scenario Outline: Nothing that is changed while the <part> is away is lost
-      When every instance of the <part> is stopped for 60 seconds
+      When every instance of the <part> is stopped for up to 60 seconds
       And meanwhile 5 ordinary customers publish, open, search for, change and remove a listing one after the other
       And meanwhile 5 ordinary customers publish a listing one after the other
       Then everybody gets the right listing

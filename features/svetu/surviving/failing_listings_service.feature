@@ -28,14 +28,14 @@ Feature: Failure of the listings service
     @SV-601 @disruptive @needs.fault_proxy
     Scenario: A slow answer of the listings service is still used
       Given calls to the listings service can be disturbed
-      When the listings service answers 350 milliseconds late for 20 seconds
+      When the listings service answers 350 milliseconds late for up to 20 seconds
       And an invited customer opens a listing
       Then everybody is served by the listings service
       And the listings service is given at most 500 milliseconds to answer
 
     @SV-613 @disruptive
     Scenario: An outage never looks like a missing listing or an empty search
-      When every instance of the listings database is stopped for 60 seconds
+      When every instance of the listings database is stopped for up to 60 seconds
       And meanwhile 5 invited customers open and search for a listing one after the other
       Then everybody gets the right listing
       And every answer comes within 750 milliseconds
@@ -44,8 +44,8 @@ Feature: Failure of the listings service
 
     @SV-613 @disruptive
     Scenario: While both databases are away customers are told to try again
-      When every instance of the listings database is stopped for 60 seconds
-      And every instance of the monolith database is stopped for 60 seconds
+      When every instance of the listings database is stopped for up to 60 seconds
+      And every instance of the monolith database is stopped for up to 60 seconds
       And an invited customer opens an unknown listing
       Then the last request is refused because the listing cannot be looked up at the moment
       And every answer comes within 750 milliseconds
@@ -64,7 +64,7 @@ Feature: Failure of the listings service
       And an invited customer opens a listing
       Then the listings service was called three times for each request
       And everybody is served by the listings service
-      When the listings service cannot be reached for 20 seconds
+      When the listings service cannot be reached for up to 20 seconds
       And an invited customer opens a listing
       Then the listings service was called three times for each request
       And everybody gets the right listing
@@ -73,7 +73,7 @@ Feature: Failure of the listings service
     @SV-608 @disruptive @needs.fault_proxy
     Scenario: Changing, removing and publishing are never repeated
       When an invited customer changes a listing
-      And the listings service cannot be reached for 20 seconds
+      And the listings service cannot be reached for up to 20 seconds
       And an invited customer changes, removes and publishes a listing
       Then the listings service was called once for each request
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -30,6 +30,9 @@ class Promise:
     limit: str = ""
     system: str = ""  # the folder of features that keeps it, which the catalogue is named after
     tests: str = ""  # of the project itself, which prove it where no feature does
+    # Where one scenario serves several promises: words of the Then steps that judge this one.
+    judged_by: Sequence[str] = ()
+    formerly: Mapping[str, str] = field(default_factory=dict, hash=False)  # name of an earlier scenario -> today's
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +63,8 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
                 limit=entry.get("limit", ""),
                 system=system,
                 tests=entry.get("tests", ""),
+                judged_by=tuple(entry.get("judged_by", ())),
+                formerly=entry.get("formerly", {}),
             )
             found[promise.id] = promise
     return found
@@ -129,7 +134,7 @@ def _mistakes(body: Any, file: str, homes: dict[str, str]) -> Iterator[str]:
 
 def _mistakes_of_promise(entry: Mapping[str, Any]) -> Iterator[str]:
     """Other keys are notes for readers, unless they look like one that is read."""
-    for key in [key for key in entry if key not in (*_TEXTS, "evidence", "refusal")]:
+    for key in [key for key in entry if key not in (*_TEXTS, "evidence", "refusal", "judged_by", "formerly")]:
         for meant in difflib.get_close_matches(key.lower(), _TEXTS, n=1, cutoff=0.75):
             if meant not in entry:
                 yield f"has the key {key!r}: write {meant!r}"
@@ -137,6 +142,11 @@ def _mistakes_of_promise(entry: Mapping[str, Any]) -> Iterator[str]:
     yield from (
         f"needs text as its {key}: put it in quotes" for key in _TEXTS if not isinstance(entry.get(key, ""), str)
     )
+    for key, form, example in (("judged_by", list, "[is still there]"), ("formerly", dict, "{old name: new name}")):
+        told = entry.get(key, form())
+        texts = [*told, *(told.values() if isinstance(told, dict) else ())] if isinstance(told, form) else [None]
+        if not all(isinstance(one, str) and one for one in texts):
+            yield f"needs texts as its {key}, such as {example}"
     if len(str(entry.get("id")).split()) > 1:
         yield "has a space in its id, which no tag can have"
     if entry.get("harm", "none") not in _HARMS:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
@@ -10,12 +9,13 @@ from math import inf
 from holdfast.autoscaler.latency import read_latency
 from holdfast.autoscaler.load_peak import LoadPeak
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.observer.attempts import Attempt, Journal, unwatched
+from holdfast.base.waiting import Unknown
+from holdfast.checks import sample
+from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.verdicts import service
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.traffic import DENSE, INSTANCES, Traffic
+from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover
@@ -48,12 +48,12 @@ class Served:
     waited: Sequence[float] = ()  # sorted latencies of the successes, in seconds; empty: only `p95` is known
     groups: Mapping[str, Served] = field(default_factory=dict)  # the same of each group that is judged alone
     effect: fault_window.FaultWindow | None = None  # the requests while pods came and went
-    # Including the probe DENSE. An error rate is taken without it: it would make the fault's time weigh more.
+    # Including the dense requests, without which an error rate is taken.
     with_dense: Served | None = None
 
     @property
     def everybody(self) -> Served:
-        """The same of all requests, those of the probe DENSE included."""
+        """The same of all requests, the dense ones included."""
         return self.with_dense or self
 
     def within(self, percent: float) -> float:
@@ -68,22 +68,25 @@ class Served:
         return f"{self.failed} of {self.requests} failed, 95 % within {self.p95:.2f} s"
 
 
-def served(world: World) -> Served:
-    """Stops the traffic and evaluates it. Raises Unknown when the observer did not keep its schedule."""
+def served(world: World, *, only_none_failed: bool = False) -> Served:
+    """Stops the traffic and evaluates it. Raises Unknown when the observer did not keep its schedule.
+
+    `only_none_failed`: no share will be taken of it, so dense requests count towards the sample, too.
+    """
     known = world.things.find(Served)
     if known is None:
-        known = _read(world)
+        known = _read(world, dense_count=only_none_failed)
         world.things.put(known)  # nothing can change any more
     return known
 
 
-def _read(world: World) -> Served:
+def _read(world: World, *, dense_count: bool) -> Served:
     if world.things.find(LoadPeak):
         return _during_growth(world)
     incident = world.find_incident(Incident)
     if incident and (world.things.find(Taken) is None or incident.traffic.journal):
         return _during(incident)
-    return _since_taken(world, world.things.get(Taken))
+    return _since_taken(world, world.things.get(Taken), dense_count=dense_count)
 
 
 def _during_growth(world: World) -> Served:
@@ -98,32 +101,42 @@ def _during(incident: Incident) -> Served:
     """From the fault until some seconds after its end, or until an earlier verdict has stopped the traffic."""
     if incident.traffic.journal is None:
         incident.await_end()
+        if incident.traffic.goes_on:
+            sample.await_requests(
+                incident.world, Taken(incident.fault, incident.traffic.needed_in_failure), dense_count=False
+            )
     traffic, journal = incident.traffic, incident.traffic.stop()
     attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
     if journal.interrupted:
         raise Unknown(f"the customers were interrupted: {journal.end_reason}")
     causes = taken_out(incident).complaints() if isinstance(incident, Failover) and incident.noun == CACHE else ()
-    return _served(traffic, attempts, incident.fault, traffic.needed_in_failure, causes)
+    steady = [one for one in attempts if one.extra != "dense"]
+    seen, everybody = (
+        _served(traffic, some, incident.fault, traffic.needed_in_failure, causes) for some in (steady, attempts)
+    )
+    return replace(seen, with_dense=everybody)
 
 
-def _since_taken(world: World, taken: Taken) -> Served:
+def _since_taken(world: World, taken: Taken, *, dense_count: bool) -> Served:
     """From the first pod deletion until the last one is replaced and enough requests were made."""
     traffic, deletion = world.traffic, world.things.find(Deletion)
     if deletion:
         await_full_number(world, deletion.part)
     over = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
-    _await_requests(world, taken)
+    sample.await_requests(world, taken, dense_count=dense_count)
     rollback = fault_window.roll_back(world)
     journal = traffic.stop()
-    steady, dense = _of_groups(traffic, journal) or journal.attempts(), traffic.attempts(DENSE)
-    attempts, pause = [*steady, *dense], _longest_pause(traffic)
+    attempts, pause = _of_groups(traffic, journal) or journal.attempts(), sample.longest_pause(traffic)
+    steady = [one for one in attempts if one.extra != "dense"]
     told = {f"status {one.status}: {one.error}" for one in attempts if one.start >= taken.since and not one.ok}
     causes = [*causes_of_errors(world, told), *fault_window.of_rollback(attempts, rollback)]
     seen = _served(traffic, steady, taken.since, taken.needed, causes, pause)
     if not taken.by_fault:
         return seen
     effect = fault_window.count(traffic, attempts, taken.since, min(over, rollback))
-    everybody = _served(traffic, attempts, taken.since, taken.needed, causes, pause) if dense else None
+    everybody = (
+        _served(traffic, attempts, taken.since, taken.needed, causes, pause) if len(steady) < len(attempts) else None
+    )
     return replace(seen, effect=effect, with_dense=everybody)
 
 
@@ -154,38 +167,12 @@ def _served(
     return replace(figures(attempts, needed), groups=alone)
 
 
-def _await_requests(world: World, taken: Taken) -> None:
-    traffic, needed = world.traffic, taken.needed
-
-    def count(_: Deadline) -> int:
-        """Where there are groups, each must have made its share."""
-        made = Counter(traffic.groups.get(one.probe, "") for one in traffic.run.attempts() if one.start >= taken.since)
-        shares = [made[whose] for whose in {*traffic.groups.values()} or {""}]
-        return min(shares) * len(shares)
-
-    enough: ComplaintMatcher[int] = without_complaints(
-        f"{needed} requests", lambda seen: [] if seen >= needed else [f"{seen} requests so far"]
-    )
-    within = needed / sum(traffic.run.journal.rates.values()) + world.suite.limits.settle
-    world.eventually(count, enough, within, "The customers did not make enough requests", must_take_it=True)
-
-
-def _longest_pause(traffic: Traffic) -> float:
-    """Seconds for which the observer did not ask, at worst. Raises Unknown when it was too late too often."""
-    journal = traffic.stop()
-    seen = {name: unwatched(journal.attempts(name), 1 / rate) for name, rate in journal.rates.items()}
-    late = [f"{name}: {one}" for name, one in seen.items() if one.too_much]
-    if journal.interrupted or late:
-        raise Unknown(f"the observer itself was late or interrupted ({', '.join(late) or journal.end_reason})")
-    return max(one.longest for one in seen.values())
-
-
 def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
     """Matches when at most `percent` of the requests failed. Raises Unknown when there were too few."""
 
     def complaints(seen: Served) -> list[str]:
-        _demand_enough(seen)
         found, counted = list(seen.hidden), seen if percent else seen.everybody
+        _demand_enough(counted)
         if counted.failed * 100 > percent * counted.requests:
             found = [f"{counted.failed} of {counted.requests} requests failed: {'; '.join(counted.told)}", *found]
         return [*counted.causes, *found] if found else []

@@ -13,24 +13,24 @@ from holdfast.clusters.systems import System
 
 @dataclass
 class SystemScheduler:
-    """Keeps one example system running at a time; does nothing on an existing cluster."""
+    """Keeps only the example systems under test running; does nothing on an existing cluster."""
 
     platform: ClusterProvider
     steps: Steps = field(default_factory=Steps)
     everybody: Sequence[System] = field(default_factory=lambda: systems.named(systems.ALL))
-    _namespace: str = ""  # of the system that is running
+    _namespaces: Sequence[str] = ()  # of the systems that are running
 
-    def make_for(self, namespace: str) -> None:
-        """Scales the systems of this namespace up and all others to zero. Raises Refusal if they do not get Ready."""
-        if namespace == self._namespace:
+    def make_for(self, *namespaces: str) -> None:
+        """Scales the systems of these namespaces up and all others to zero. Raises Refusal unless they get Ready."""
+        if namespaces == self._namespaces:
             return
-        self._namespace = namespace
-        here = [one for one in self.everybody if one.namespace == namespace]
+        self._namespaces = namespaces
+        here = [one for one in self.everybody if one.namespace in namespaces]
         delivery.put_to_sleep([one for one in self.everybody if one not in here], self.platform, self.steps)
         delivery.wake(here, self.platform, self.steps)
 
     def give_back(self) -> None:
         """Scales all systems up again, if any may have been scaled down."""
-        if self._namespace:
+        if self._namespaces:
             delivery.wake(self.everybody, self.platform, self.steps)
-            self._namespace = ""
+            self._namespaces = ()

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 from collections.abc import Callable
 
 from holdfast.kube import Cluster, NotFound
+from holdfast.kube.errors import Conflict
 from holdfast.observer.install import NAMESPACE
 
 CONFIG_MAP = "faults-of-late"
@@ -27,9 +29,10 @@ def remember(
     if old is None:
         metadata = {"name": CONFIG_MAP, "namespace": NAMESPACE}
         body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": notes}
-        cluster.create("configmaps", body, NAMESPACE)
-    else:
-        cluster.patch("configmaps", CONFIG_MAP, {"data": notes}, NAMESPACE)
+        with contextlib.suppress(Conflict):  # another worker has just made it
+            cluster.create("configmaps", body, NAMESPACE)
+            return
+    cluster.patch("configmaps", CONFIG_MAP, {"data": notes}, NAMESPACE)
 
 
 def entries(cluster: Cluster) -> dict[str, str] | None:

@@ -127,7 +127,11 @@ class FaultRunner:
         run: str,
         check_lease: Callable[[], None] = lambda: None,
         image: str = OWN_IMAGE,
+        *,
+        in_worker: bool = False,
     ) -> None:
+        """`in_worker`: other workers of the run may have faults open in other namespaces."""
+        self._in_worker = in_worker
         self._cluster, self._guards, self._run, self._image = cluster, guards, run, image
         self._demand_life = check_lease
         self._numbers = itertools.count(1)
@@ -161,7 +165,7 @@ class FaultRunner:
             fault.arm(self._cluster, self._image)
         number = next(self._numbers)
         intent = Intent(
-            name=f"intent-{self._run}-{number}",
+            name=intents.name_of(self._run, number, fault.namespace if self._in_worker else ""),
             run=self._run,
             kind=fault.kind,
             target=fault.target,

@@ -85,7 +85,7 @@ class Guards:
                 self._right_namespace(one)
         self._bounded(reach)
         self._rights([*_BOOKKEEPING, *rights])
-        self._nothing_open(alongside, reach)
+        self._nothing_open(namespace, alongside, reach)
         self._janitor_ready(alongside)
         home = namespace or self.system  # what is on a node is looked at where the system lives
         own = {word: instances(self.cluster, home, part) for word, part in self.parts.items()}
@@ -159,8 +159,10 @@ class Guards:
         if (reach.machines or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
             raise unsafe_target(f"An instance is named twice in {reach.target}.", "Name each of them once.")
 
-    def _nothing_open(self, alongside: bool, reach: Reach) -> None:
+    def _nothing_open(self, namespace: str, alongside: bool, reach: Reach) -> None:
+        """A fault of a node, which has no namespace, meets all others."""
         found = intents.read_all(self.cluster)
+        found = [one for one in found if not (namespace and intents.is_elsewhere(one, self.run, namespace))]
         for intent in found:
             if alongside and intent.run == self.run and not (reach.target and intent.target == reach.target):
                 continue

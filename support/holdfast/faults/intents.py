@@ -116,6 +116,16 @@ class Intent:
         }
 
 
+def name_of(run: str, number: int, namespace: str = "") -> str:
+    """The name of an intent. With a namespace, its fault may overlap with those of the run in other namespaces."""
+    return ".".join(filter(None, (f"intent-{run}-{number}", namespace)))
+
+
+def is_elsewhere(intent: Intent, run: str, namespace: str) -> bool:
+    """Whether it is one of this run that its name confines to another namespace."""
+    return intent.run == run and intent.name.partition(".")[2] not in ("", namespace)
+
+
 def write(cluster: Cluster, intent: Intent) -> None:
     """Creates the ConfigMap; the fault must not be injected if this raises."""
     cluster.create("configmaps", intent.body(), NAMESPACE)

@@ -71,6 +71,7 @@ class ProcessesFrozen:
     places: Sequence[Place]
     which: Sequence[Processes]
     seconds: float
+    timing: Callable[[], None] = field(default=lambda: None, kw_only=True, compare=False)  # waits for the right moment
     kind: str = field(default="processes-frozen", init=False)
     _uids: dict[Place, str] = field(default_factory=dict, init=False)
     _pids: dict[Place, list[int]] = field(default_factory=dict, init=False)
@@ -95,6 +96,10 @@ class ProcessesFrozen:
             InContainer(place.namespace, place.pod, self._uids[place], place.container, scripts.resume())
             for place in self.places
         ]
+
+    def arm(self, cluster: Cluster, image: str) -> None:
+        del cluster, image
+        self.timing()
 
     def inject(self, cluster: Cluster) -> None:
         for place in self.places:

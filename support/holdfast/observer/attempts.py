@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
+from math import inf
 from typing import Any, Literal
 
 Outcome = Literal["ok", "fail", "info", "uncopied", "open"]
@@ -40,6 +41,10 @@ class Attempt:
     instance: str = ""
     checksum: str = ""
     facts: Mapping[str, str] = field(default_factory=dict)
+    # Empty for a steady one. `hurried` ones fill up a sample. `dense` ones come only while a fault is in effect, so an
+    # error rate is taken without them: they would make the fault's time weigh more.
+    extra: Literal["", "hurried", "dense"] = ""
+    sent: float = -inf  # when its statement went out, if that is known
 
     @property
     def ok(self) -> bool:
@@ -47,12 +52,17 @@ class Attempt:
         return self.outcome == "ok"
 
     @property
+    def decided_from(self) -> float:
+        """The earliest moment of which its outcome tells: connecting may take longer than the write."""
+        return max(self.start, self.sent)
+
+    @property
     def seconds(self) -> float:
         return self.end - self.start
 
     def moved(self, by: float) -> Attempt:
         """The same attempt on a clock that shows `by` seconds more."""
-        return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by)
+        return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by, sent=self.sent + by)
 
 
 class Journal:
@@ -61,7 +71,8 @@ class Journal:
     def __init__(self) -> None:
         self.bytes_read = 0
         self.begin = 0.0
-        self.rates: dict[str, float] = {}
+        self.rates: dict[str, float] = {}  # of the steady attempts; after a 429 the lowered ones
+        self.throttled: list[Attempt] = []  # answered with 429: they say nothing, and are not among the attempts
         self.marks: dict[str, float] = {}
         self.end_reason = ""  # empty while the run goes on
         self.steady_since = float("-inf")  # attempts that began earlier say nothing of a fault: they warmed up
@@ -86,6 +97,11 @@ class Journal:
             self._last = max(self._last, told["start"])
             key = (told["probe"], told["seq"])
             self._attempts[key] = Attempt(**told, end=float("inf"), outcome="open")
+        elif event == "unsent":
+            del self._attempts[told["probe"], told["seq"]]
+        elif event == "throttled":
+            self.throttled.append(self._attempts.pop((told["probe"], told["seq"])))
+            self.rates = told["rates"]
         elif event == "outcome":
             self._last = max(self._last, told["end"])
             key = (told.pop("probe"), told.pop("seq"))
@@ -125,6 +141,7 @@ class Row:
     since: float  # start of the first of them, or of what was looked at when there is none
     horizon: float  # start of the first attempt that is still open, infinite without one: nothing later was looked at
     held: float  # seconds from the first confirmation to the start of the last of them
+    steady: int = 0  # of the confirmed ones, those that are not extra
 
 
 def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row:
@@ -135,7 +152,8 @@ def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row
     last_bad = max((one.start for one in settled if not one.ok), default=since)
     row = [one for one in settled if one.ok and one.start >= last_bad]
     held = max(one.start for one in row) - min(one.end for one in row) if row else 0.0
-    return Row(len(row), min((one.start for one in row), default=last_bad), horizon, held)
+    first = min((one.start for one in row), default=last_bad)
+    return Row(len(row), first, horizon, held, sum(not one.extra for one in row))
 
 
 @dataclass(frozen=True, slots=True)

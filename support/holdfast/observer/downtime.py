@@ -6,11 +6,13 @@ between, a failure that it did not at one moment in between. An outage therefore
 - has lasted at least from the end of the first failure to the start of the last one (nothing more is certain), and
 - at most from the start of the last success before it to the end of the first success after it that holds.
 
-Unknown and uncopied attempts are no successes: the client was not told that it is done.
+A write that has connected counts from its statement on. Unknown and uncopied attempts are no successes: the client was
+not told that it is done.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
@@ -102,7 +104,10 @@ def downtime(
     bad = sorted((one for one in settled if not _good(one, patience)), key=lambda attempt: attempt.start)
     bad_after = [attempt for attempt in bad if attempt.end >= since]
     seen_until = max((attempt.start for attempt in settled), default=since)
-    outages = [_outage(stretch, good, hold, seen_until) for stretch in _stretches(bad_after, good, hold)]
+    outages = [
+        _outage(stretch, good, hold, seen_until)
+        for stretch in _stretches(_telling(bad_after, settled, patience), good, hold)
+    ]
     silences = [_silence(before, after) for before, after in _neighbours(good, since)]
     lower = max((outage.lower for outage in outages), default=0.0)
     upper = max([*(outage.upper for outage in outages), *silences], default=_NEVER)
@@ -139,30 +144,44 @@ def _good(attempt: Attempt, patience: float) -> bool:
     return attempt.ok and attempt.seconds <= patience
 
 
+def _telling(bad: Sequence[Attempt], settled: Sequence[Attempt], patience: float) -> Sequence[Attempt]:
+    """Extra attempts narrow the bounds of an outage, and must not make it longer the more of them there are.
+
+    So one that failed between two steady successes does not count, unless only extra ones have failed.
+    """
+    steady = sorted((one for one in settled if not one.extra), key=lambda one: one.start)
+    if all(one.extra for one in bad):
+        return bad
+
+    def is_alone(attempt: Attempt) -> bool:
+        place = bisect_left(steady, attempt.start, key=lambda one: one.start)
+        return 0 < place < len(steady) and all(_good(one, patience) for one in steady[place - 1 : place + 1])
+
+    return [one for one in bad if not (one.extra and is_alone(one))]
+
+
 def _stretches(bad: Sequence[Attempt], good: Sequence[Attempt], hold: float) -> list[list[Attempt]]:
-    """Failures grouped into outages: between two outages lies success that held.
+    """Failures grouped into outages: between two outages lie `hold` seconds that begin with a success.
 
     An attempt counts at its start: one that hangs on after the service is back belongs to the outage it began in.
     """
     found: list[list[Attempt]] = []
+    later = iter(good)  # by their end; failures come by their start, so no success is looked at twice
+    first = next(later, None)
     for attempt in bad:
-        if not found or _held(good, found[-1][-1].start, attempt.start, hold):
+        while found and first and first.start < found[-1][-1].start:
+            first = next(later, None)
+        if not found or (first and attempt.start - first.end >= hold):
             found.append([])
         found[-1].append(attempt)
     return found
 
 
-def _held(good: Sequence[Attempt], after: float, before: float, hold: float) -> bool:
-    """Whether between two failures there were `hold` seconds that begin with a success."""
-    first = min((attempt.end for attempt in good if attempt.start >= after), default=_NEVER)
-    return before - first >= hold
-
-
 def _outage(bad: Sequence[Attempt], good: Sequence[Attempt], hold: float, seen_until: float) -> Outage:
-    first_start, last_start = bad[0].start, bad[-1].start
-    before = (attempt.start for attempt in good if attempt.end <= first_start)
+    first_start, last_start = bad[0].start, max(attempt.decided_from for attempt in bad)
+    before = (attempt.decided_from for attempt in good if attempt.end <= first_start)
     # Of the successes that began after the last failure the first to arrive bounds the return.
-    back = min((attempt.end for attempt in good if attempt.start >= last_start), default=_NEVER)
+    back = min((attempt.end for attempt in good if attempt.decided_from >= last_start), default=_NEVER)
     if seen_until - back < hold:
         back = _NEVER  # not seen to hold
     first_failed = min(attempt.end for attempt in bad)
@@ -175,4 +194,4 @@ def _neighbours(good: Sequence[Attempt], since: float) -> list[tuple[Attempt, At
 
 def _silence(before: Attempt, after: Attempt) -> float:
     """How long the service can have been away between two confirmations that followed each other."""
-    return after.end - before.start
+    return after.end - before.decided_from

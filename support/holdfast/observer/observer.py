@@ -195,16 +195,21 @@ class Observer:
         return ProbeRun(name, agent, _TRAVEL_S)
 
     def _ask(self, question: dict[str, Any], within: float, node: str | None) -> dict[str, Any]:
-        return self._agent(node).call("POST", "ask", {**question, "within": within}, within + _TRAVEL_S)
+        return (self._agent(node) if node else self._any_agent()).call(
+            "POST", "ask", {**question, "within": within}, within + _TRAVEL_S
+        )
 
     def ask_several(self, questions: Sequence[Mapping[str, Any]], at_once: int, within: float) -> list[dict[str, Any]]:
         """Runs raw agent queries, `at_once` concurrently, `within` seconds each."""
         question = {"kind": "several", "questions": questions, "at_once": at_once, "within": within}
         rounds = math.ceil(len(questions) / at_once)
-        # Such questions come in bursts, and looking for the agent costs as much as asking it.
+        return list(self._any_agent().call("POST", "ask", question, within * rounds + _TRAVEL_S)["answers"])
+
+    def _any_agent(self) -> Agent:
+        """Questions come in bursts, and looking for the agent costs as much as asking it."""
         if self._lately is None or SYSTEM_CLOCK.now() > self._lately[0] + _LATELY_S:
             self._lately = (SYSTEM_CLOCK.now(), self._agent(None))
-        return list(self._lately[1].call("POST", "ask", question, within * rounds + _TRAVEL_S)["answers"])
+        return self._lately[1]
 
     def _agent(self, node: str | None) -> Agent:
         pods = self._pods()

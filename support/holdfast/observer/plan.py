@@ -113,7 +113,9 @@ class ProbePlan:
     seconds: float
     left: Sequence[Spec] = field(default=(), repr=False)  # what removes their traces when the suite has died
     uneven: bool = False  # whether the pauses between attempts vary at random, around the same mean
+    yields: bool = False  # whether HTTP 429 slows the run down, and counts as no attempt
 
     def body(self, run: str) -> Spec:
         probes = [probe.spec() for probe in self.probes]
-        return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left), "uneven": self.uneven}
+        how = {"uneven": self.uneven, "yields": self.yields}
+        return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left), **how}

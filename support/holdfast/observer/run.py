@@ -7,10 +7,11 @@ from typing import Any, Protocol
 
 from hamcrest import equal_to, greater_than_or_equal_to
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually, steadily
 from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.clock import ClockReading
 
+LOOK_S = 0.25  # seconds between two reads of a journal while something is waited for
 _MOST_PIECES = 200  # of 1 MB each: more lines than any run can write
 _READ_S = 3.0  # seconds for one piece: reading is repeated anyway, and a node that was cut off must not hold it up
 
@@ -71,6 +72,13 @@ class ProbeRun:
         self._journal.marks[name] = float(answer["at"])
         return float(answer["at"])
 
+    def allow(self, most: float, *, dense: bool = False) -> None:
+        """Adds attempts between the steady ones, as many as the target takes, up to `most` per second in all.
+
+        `dense`: as many as it has taken so far, however it answers from now on. Raises ObserverError.
+        """
+        self._agent.call("POST", f"runs/{self.name}/pace", {"most": most, "dense": dense}, self._within)
+
     def read(self) -> Journal:
         """Reads what has been written since the last time. Raises ObserverError."""
         for _ in range(_MOST_PIECES):
@@ -95,7 +103,8 @@ class ProbeRun:
 
     def wait_end(self, within: float) -> Journal:
         """Waits until the run is over and everything has been read; Unknown when it is not within `within` seconds."""
-        self._wait(lambda: self.read().ended, equal_to(True), within, "The observer's run must come to its end")
+        reason = "The observer's run must come to its end"
+        self._wait(lambda: self.read().ended, equal_to(True), within, reason)
         return self._journal
 
     def stop(self, within: float = 30.0) -> Journal:
@@ -113,7 +122,13 @@ class ProbeRun:
         # While its node is cut off the agent cannot be reached; it goes on, and is read when it can be.
         try:
             return eventually(
-                lambda _: observe(), matcher, within, reason, retrying=(ObserverError,), clock=self._suite_clock
+                lambda _: observe(),
+                matcher,
+                within,
+                reason,
+                retrying=(ObserverError,),
+                pause=steadily(LOOK_S, self._suite_clock),
+                clock=self._suite_clock,
             )
         except Broken as error:
             raise Unknown(str(error)) from error

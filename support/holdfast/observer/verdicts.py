@@ -42,7 +42,7 @@ class Evidence:
     confirmed_before: int
     confirmed_after: int
     late: Lateness
-    slot: float  # seconds between two attempts of the quickest probe
+    slot: float  # seconds between two steady attempts of the probe
     interrupted: str = ""  # why the observer did not come to the end of its plan, empty when it did
     failed_before: int = 0
     told_before: Sequence[str] = ()  # the errors of those attempts
@@ -81,7 +81,7 @@ def measure(
     evidence = Evidence(
         confirmed_before=sum(attempt.ok and attempt.end <= fault for attempt in attempts),
         confirmed_after=sum(attempt.ok and attempt.start >= after for attempt in attempts),
-        late=lateness(attempts),
+        late=lateness([attempt for attempt in attempts if not attempt.extra]),
         slot=1 / journal.rates[probe],
         interrupted=journal.end_reason if journal.interrupted else "",
         failed_before=bounds.failed_before,

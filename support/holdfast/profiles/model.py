@@ -146,7 +146,11 @@ class Profile(_Stores):
     allow: Allow = Allow()
     """what is never done elsewhere, each with the reason"""
     jobs: int = Field(default=2, ge=1)
-    """how many scenarios that break nothing may run at the same time"""
+    """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""
+    shares_nothing: bool | None = None
+    """whether its faults may overlap with those of other profiles that say so; unset: if it has only stores"""
+    most_per_second: int = Field(default=300, ge=5)
+    """the most requests or writes a second of one stream of traffic, at least 5; a low one makes scenarios long"""
     own: dict[str, Any] = {}
     """what only one system's promises need"""
 

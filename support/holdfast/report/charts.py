@@ -7,9 +7,12 @@ from __future__ import annotations
 
 import io
 import math
+import sys
+import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from importlib import import_module
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
@@ -315,3 +318,9 @@ def _for_light_and_dark(svg: str) -> str:
     style = f"<style>svg{{{light_page}}}@media(prefers-color-scheme:dark){{svg{{{dark_page}}}}}</style>"
     head, mark, rest = svg.partition("<defs>")
     return f"{head}{style}{mark}{rest}"
+
+
+def load_meanwhile() -> None:
+    """Imports matplotlib beside a wait, so that the first chart does not delay a verdict by a second."""
+    if "matplotlib" not in sys.modules:
+        threading.Thread(target=import_module, args=["matplotlib.figure"], name="charts").start()

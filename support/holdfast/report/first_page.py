@@ -13,8 +13,9 @@ from datetime import UTC, datetime
 from itertools import groupby
 
 from holdfast.base.catalogue import Promise
+from holdfast.report.changes import Changes
 from holdfast.report.metrics import Answers, Use, Used
-from holdfast.report.outages import Failure, Outage
+from holdfast.report.outages import Failure, Outage, length_of
 from holdfast.report.verdict import LINE, WHOLE_RUN, Judged, Result, Verdict, tally
 
 _STYLE = """
@@ -64,7 +65,7 @@ _LINKS = (
 _WIDEST = 65  # per cent of the column for the longest bar; the rest is for its words
 _CLOSE = 0.8  # share of the promised time above which an outage is close to the limit
 _SHOWN = 400  # characters of a cause; the whole message is behind the link
-_HOW = "From the failure on, an observer inside the cluster tried again and again at one pace, whatever the answer."
+_HOW = "From the failure on, an observer inside the cluster tried again and again, whatever the answer."
 _TIMED = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at a pace
 of their own: the number a second is no limit of the system, unless some are turned away."""
 _MIB = 2**20  # bytes
@@ -85,6 +86,7 @@ def render(
     failures: Sequence[Failure],
     answers: Sequence[Answers],
     used: Used,
+    changes: Changes | None = None,
 ) -> str:
     """What is added to the body of the report."""
     results = [*verdict.checks, *verdict.around]
@@ -92,6 +94,7 @@ def render(
         f'<p class="soft">{_text(_when(verdict.subjects, results))}</p><h1>{headline(verdict)}</h1>',
         *(f"<p>{_text(line)}.</p>" for line in verdict.lines()),
         f"<p>{' · '.join(_LINKS)}</p>",
+        _section("What has changed since the last run", [_changed(changes, verdict)] if changes else []),
         _section("What is broken, and why", [_issue(one, promises) for one in issues(verdict, "failed")]),
         _section("What could not be judged, and why", [_issue(one, promises) for one in issues(verdict, "broken")]),
         _section("How long each failure kept customers waiting", [_waiting(failures, results)]),
@@ -136,7 +139,7 @@ def _span(results: Sequence[Result]) -> tuple[int, int]:
 def issues(verdict: Verdict, status: str) -> list[Issue]:
     """The results of this status as an owner counts them: what has one and the same reason is one issue."""
     found: dict[str, list[Result]] = {}
-    for result in (*verdict.checks, *verdict.around):
+    for result in (*verdict.findings, *verdict.around):
         if result.status == status:
             found.setdefault(result.message, []).append(result)
     return [_told(message, same) for message, same in found.items()]
@@ -166,7 +169,21 @@ def _issue(issue: Issue, promises: Mapping[str, Promise]) -> str:
 
 def _kept_from(result: Result, promises: Mapping[str, Promise]) -> str:
     known = [one for one in result.promises if one in promises]
-    return "".join(f"<small>Promised ({one}): {_text(promises[one].title)}</small>" for one in known)
+    here = {one: f" Agreed here: {words}." for one, words in result.agreed.items()}
+    return "".join(
+        f"<small>Promised ({one}): {_text(promises[one].title + here.get(one, ''))}</small>" for one in known
+    )
+
+
+def _changed(changes: Changes, verdict: Verdict) -> str:
+    rows = []
+    for one in changes.found:
+        whose = f"{one.result.subject}, " if len(verdict.subjects) > 1 else ""
+        link = f'<a href="#{one.result.page}">{_text(_shortened(one.words))}</a>'
+        style = "bad" if one.worse else "soft"
+        since = f'<small class="{style}">{_text(_capital(whose + "compared with " + one.when))}</small>'
+        rows.append(f"<li>{link}{since}</li>")
+    return f"<ul>{''.join(rows)}</ul>" if rows else f"<p>{_text(changes.otherwise)}</p>"
 
 
 def _waiting(failures: Sequence[Failure], results: Sequence[Result]) -> str:
@@ -226,13 +243,6 @@ def _table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     """Cells are HTML already."""
     told = "".join(f"<tr>{''.join(f'<td>{cell}</td>' for cell in row)}</tr>" for row in rows)
     return f'<div class="wide"><table><tr>{"".join(f"<th>{head}</th>" for head in heads)}</tr>{told}</table></div>'
-
-
-def length_of(seen: Outage) -> str:
-    """How long customers were away, in words."""
-    if seen.most is None:
-        return f"more than {seen.least:.1f} s, and not over when the observation ended"
-    return f"{seen.least:.1f} to {seen.most:.1f} s" if seen.least else f"at most {seen.most:.1f} s"
 
 
 def promise_of(seen: Outage) -> str:

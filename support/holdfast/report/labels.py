@@ -47,6 +47,11 @@ def rule_of(scenario: Any) -> Any:
     return above
 
 
+def promise_of(step: Any) -> str:
+    """The one promise that a Then judges; empty when it speaks for all those of its scenario."""
+    return str(getattr(step, "promise", ""))
+
+
 def bare_name_of(scenario: Any) -> str:
     """The scenario's name without what behave appends to that of a row."""
     name = str(scenario.name or scenario.keyword)

@@ -34,6 +34,7 @@ from holdfast.report.labels import (
     labels_of,
     links_of,
     name_of,
+    promise_of,
     title_path_of,
 )
 from holdfast.report.outcome import (
@@ -47,7 +48,7 @@ from holdfast.report.outcome import (
     text_of,
 )
 from holdfast.report.redaction import redact, redact_bytes, redact_tree
-from holdfast.report.verdict import RED
+from holdfast.report.verdict import PROMISE_PARAMETER, RED
 
 # Pictures and archives are passed on untouched: no text is in them, and a chance match would spoil them.
 _OPAQUE = frozenset({".png", ".jpg", ".jpeg", ".gif", ".webp", ".webm", ".mp4", ".gz", ".zip", ".pdf"})
@@ -184,6 +185,8 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
     def start_behave_step(self, step: Any) -> None:
         """Opens a step with its text and table."""
         super().start_behave_step(step)
+        if promise := promise_of(step):
+            self.logger.get_item(self.current_step_uuid).parameters = [Parameter(name=PROMISE_PARAMETER, value=promise)]
         for attachment in self.logger.get_item(self.current_step_uuid).attachments:
             attachment.name = attachment.name.lstrip(".")  # the stock listener calls them ".text" and ".table"
 
@@ -228,7 +231,8 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             result.labels.append(Label(name="concerns", value=outcome.concerns))
         if outcome.message:
             result.statusDetails = StatusDetails(message=outcome.message, trace=outcome.trace or None)
-        red = next((step for step in result.steps if step.status in (FAILED, BROKEN)), None)
+        found = (step for status in (FAILED, BROKEN) for step in result.steps if step.status == status)
+        red = next(found, None)  # as the outcome was chosen
         if red is not None:  # the renderer shows an error once when step and scenario have the same
             red.statusDetails = result.statusDetails
 

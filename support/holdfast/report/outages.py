@@ -71,3 +71,10 @@ def _beside(judged: Sequence[Failure], observed: Sequence[Outage], words: str, r
     ]
     told = observed and any(one.outage.most is None or one.outage.most >= observed[0].least for one in judged)
     return named[1:] if told else named
+
+
+def length_of(seen: Outage) -> str:
+    """How long customers were away, in words."""
+    if seen.most is None:
+        return f"more than {seen.least:.1f} s, and not over when the observation ended"
+    return f"{seen.least:.1f} to {seen.most:.1f} s" if seen.least else f"at most {seen.most:.1f} s"

@@ -205,13 +205,18 @@ def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]
 
 
 def _first_trouble(scenario: Any) -> Outcome | None:
-    for step in scenario.all_steps:
-        outcome = step_outcome(step)
-        if outcome.status in (FAILED, BROKEN):
-            if step.exception is not None:
-                return Outcome(outcome.status, message_of(step.exception), outcome.trace, step.exception)
-            return Outcome(outcome.status, f"{NOT_JUDGED}\n{outcome.message}", outcome.trace)
-    return None
+    """Of the red steps the first that broke a promise, else the first; with a line for each of the others."""
+    red = sorted(filter(None, map(_trouble, scenario.all_steps)), key=lambda one: one.status != FAILED)
+    return _with(red[0], [f"Also:      {one.message.splitlines()[0]}" for one in red[1:]]) if red else None
+
+
+def _trouble(step: Any) -> Outcome | None:
+    outcome = step_outcome(step)
+    if outcome.status not in (FAILED, BROKEN):
+        return None
+    if step.exception is not None:
+        return Outcome(outcome.status, message_of(step.exception), outcome.trace, step.exception)
+    return Outcome(outcome.status, f"{NOT_JUDGED}\n{outcome.message}", outcome.trace)
 
 
 def _hook_outcome(entity: Any) -> Outcome:

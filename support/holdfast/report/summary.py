@@ -8,8 +8,9 @@ from collections.abc import Iterable, Sequence
 
 import httpx
 
-from holdfast.report.first_page import Issue, headline, issues, length_of
-from holdfast.report.outages import Failure, Outage
+from holdfast.report.changes import Change
+from holdfast.report.first_page import Issue, headline, issues
+from holdfast.report.outages import Failure, Outage, length_of
 from holdfast.report.redaction import readable, redact
 from holdfast.report.verdict import Verdict
 
@@ -30,12 +31,16 @@ def post(text: str, address: str) -> str:
     return "" if answer.is_success else f"it answered with {answer.status_code}"
 
 
-def summary(verdict: Verdict, failures: Sequence[Failure]) -> str:
-    """The verdict, each issue with its cause, what was skipped, and how long every failure kept customers waiting."""
+def summary(verdict: Verdict, failures: Sequence[Failure], changes: Sequence[Change] = ()) -> str:
+    """The verdict, each issue with its cause, what was skipped, what has changed, and each outage."""
     lines = [f"**{headline(verdict)}**", "", *(f"{markdown(line)}." for line in verdict.lines())]
     red = [*issues(verdict, "failed"), *issues(verdict, "broken")]
     lines += ["", *(line for one in red for line in _issue(one))] if red else []
     lines += ["", *skipped] if (skipped := _skipped(verdict)) else []
+    if changes:
+        several = len(verdict.subjects) > 1
+        told = [f"{one.result.subject}: {one.words}" if several else one.words for one in changes]
+        lines += ["", "What has changed since the last run:", "", *(f"- {markdown(line)}" for line in told)]
     if failures:
         rows = ((one.what, length_of(one.outage), _promised(one.outage)) for one in failures)
         lines += ["", *_table(("Failure", "Customers waited", "Promised"), rows)]

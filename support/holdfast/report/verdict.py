@@ -7,9 +7,10 @@ Each counts once for every subject: a platform, or one database, cache or websit
 from __future__ import annotations
 
 import json
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Literal
 
@@ -28,7 +29,9 @@ STANDINGS = (
     "cannot be tested here",
     "has no test yet",
 )
+PROMISE_PARAMETER = "promise"  # of a step that judges only one of the promises of its scenario
 LINE = 1000  # characters of one line of a message that summaries show; the result has all of it
+_AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _SEVERAL = {"is": "are", "needs": "need", "has": "have"}
 
 
@@ -49,6 +52,21 @@ class Result:
     harmful: bool = False  # whether it is one that breaks something
     own: str = ""  # file and line, if it is a user's own scenario
     feature: str = ""
+    agreed: Mapping[str, str] = field(default_factory=dict)  # promise -> the limits that its profile has changed
+    history: str = ""  # what joins the results of one scenario over several runs
+    # Status and message by promise, where its steps have judged each of them alone and not all alike.
+    apart: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    whole: Result | None = field(default=None, compare=False, repr=False)  # of which this is one of the `findings`
+
+    def findings(self) -> list[Result]:
+        """Itself, or one result for each group of its promises that have fared alike."""
+        groups: dict[tuple[str, str], list[str]] = {}
+        for promise in self.promises if self.apart else ():
+            groups.setdefault(self.apart.get(promise, (self.status, self.message)), []).append(promise)
+        return [
+            replace(self, status=status, message=message, promises=ids, apart={}, whole=self)
+            for (status, message), ids in groups.items()
+        ] or [self]
 
     @property
     def page(self) -> str:
@@ -127,6 +145,11 @@ class Verdict:
     @property
     def checks(self) -> list[Result]:
         """The scenarios that were run for these promises, each once."""
+        return list({id(one.whole or one): one.whole or one for one in self.findings}.values())
+
+    @property
+    def findings(self) -> list[Result]:
+        """The same, but a scenario that has judged its promises differently stands there once for each outcome."""
         ran = [result for one in self.judged for result in one.results if result.status != "skipped"]
         return list({id(result): result for result in ran}.values())
 
@@ -207,7 +230,7 @@ def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iter
     pairs = [(promise, subject) for folder, subject in seen for promise, home in promises.items() if home == folder]
     found: dict[tuple[str, str], list[Result]] = {pair: [] for pair in pairs}
     around: list[Result] = []
-    for result in ended:
+    for result in (finding for one in ended for finding in one.findings()):
         known = [(promise, result.subject) for promise in result.promises if (promise, result.subject) in found]
         for pair in known:
             found[pair].append(result)
@@ -247,4 +270,22 @@ def result_of(told: Mapping[str, Any]) -> Result:
         harmful=("tag", "disruptive") in labels or ("tag", "destructive") in labels,
         own=str(filed.get("own", "")),
         feature=str(filed.get("feature", "")),
+        agreed=dict(_AGREED.findall(str(told.get("description", "")))),
+        history=str(told.get("historyId", "")),
+        apart=_apart(told.get("steps", ())),
     )
+
+
+def _apart(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[str, str]]:
+    """What the steps of a scenario with a red step say of each promise; one that they have not reached is left out."""
+    own: dict[str, list[Mapping[str, Any]]] = {}
+    for step in steps if any(one.get("status") in RED for one in steps) else ():
+        for promise in (one["value"] for one in step.get("parameters", ()) if one["name"] == PROMISE_PARAMETER):
+            own.setdefault(promise, []).append(step)
+    found = {}
+    for promise, judging in own.items():
+        if red := [one for status in RED for one in judging if one.get("status") == status]:
+            found[promise] = (str(red[0]["status"]), str(red[0].get("statusDetails", {}).get("message", "")))
+        elif all(one.get("status") == "passed" for one in judging):
+            found[promise] = ("passed", "")
+    return found

@@ -69,7 +69,7 @@ def install_observer(cluster: Cluster, source: Source, limits: Limits, run: str)
 
 
 def open_fault_session(
-    cluster: Cluster, profile: Profile, limits: Limits, run: str, *, machines: bool = False
+    cluster: Cluster, profile: Profile, limits: Limits, run: str, *, machines: bool = False, in_worker: bool = False
 ) -> FaultSession:
     """The guards of the place first, then the janitor, then the life sign; only after that can anything be broken.
 
@@ -82,9 +82,8 @@ def open_fault_session(
     lease.acquire()
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.remember(cluster, "nothing yet", None, run)
-    return LeasedFaultSession(
-        cluster, FaultRunner(cluster, guards, run, lease.demand, profile.observer.image or OWN_IMAGE), lease
-    )
+    runner = FaultRunner(cluster, guards, run, lease.demand, profile.observer.image or OWN_IMAGE, in_worker=in_worker)
+    return LeasedFaultSession(cluster, runner, lease)
 
 
 def guards_of(cluster: Cluster, profile: Profile, run: str) -> Guards:

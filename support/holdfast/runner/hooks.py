@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import Refusal
-from holdfast.runner import lifecycle, needs, rerun
+from holdfast.runner import lifecycle, needs, rerun, shared_faults
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.workspace import refuse_foreign_start
 
@@ -48,7 +48,14 @@ def after_step(context: Any, step: Any) -> None:
     """A step's finding counts only while the run still holds its lease."""
     needs.skip_if_told(context.scenario, step)
     rerun.note_red_step(context.config, context.scenario, step)
-    lifecycle.judge(context.suite, step)
+    try:
+        lifecycle.judge(context.suite, step)
+    except Refusal:
+        context.scenario.continue_after_failed_step = False
+        raise
+    shared_faults.decide_after(context.scenario, step)
+    if "world" in context:
+        context.world.ending = any(step is one for one in list(context.scenario.all_steps)[-2:-1])
 
 
 def after_scenario(context: Any, scenario: Any) -> None:

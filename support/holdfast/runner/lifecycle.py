@@ -44,6 +44,7 @@ from holdfast.runner.subjects import Subject, for_every_subject, subject_of
 from holdfast.runner.tags import needs, promise_ids, waived
 from holdfast.scenario.drift import arrangement, surroundings
 from holdfast.scenario.fault_injection import Injector, fault_lasts, unexplained_restarts
+from holdfast.scenario.incident import keep_durations
 from holdfast.scenario.outages import outages_of
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
@@ -159,6 +160,8 @@ def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> Non
 
     Ctrl-C does not interrupt it: `abort` is called afterwards, so that nothing more is run.
     """
+    if not failed:
+        _keep_durations(world, abort)
     with put_off(abort):
         try:
             _finish(world, failed=failed)
@@ -166,6 +169,15 @@ def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> Non
             if refusal.exit_code == ExitCode.INTERRUPTED:
                 abort(refusal.sentence)
             raise
+
+
+def _keep_durations(world: World, abort: Callable[[str], object]) -> None:
+    """Whatever interrupts this wait, the clean-up follows."""
+    try:
+        with contextlib.suppress(Refusal):  # `_finish` raises it again
+            keep_durations(world)
+    except KeyboardInterrupt:
+        abort("KeyboardInterrupt")
 
 
 def _finish(world: World, *, failed: bool) -> None:
@@ -239,7 +251,8 @@ def _faults(
     cluster: Cluster, profile: Profile, limits: Limits, settings: Settings, platform: ClusterProvider
 ) -> Lazy[FaultSession]:
     def opened() -> FaultSession:
-        desk = open_fault_session(cluster, profile, limits, settings.run, machines=platform.node_faults is not None)
+        how = {"machines": platform.node_faults is not None, "in_worker": bool(settings.worker)}
+        desk = open_fault_session(cluster, profile, limits, settings.run, **how)
         where = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
         with contextlib.suppress(OSError):  # the desk must reach whoever releases it
             warning.note(f"Faults begin: run {settings.run} breaks things on purpose {where}. holdfast halt stops it.")

@@ -17,6 +17,7 @@ SEED_VARIABLE = "HOLDFAST_SEED"
 _SEEDS = 1_000_000  # a number that a person can type again; more orders than anybody will ever try
 # The later, the more it breaks: what a destructive scenario leaves in doubt must not spoil the verdict of another.
 _ALONE = {"serial": 1, "disruptive": 1, "needs.cluster_for_itself": 2, "destructive": 2}
+_WHOLE_CLUSTER = frozenset(("needs.load_generator", "needs.node_power", "needs.node_network"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +28,7 @@ class Unit:
     scenario: int
     harm: int = 0  # 0: may run beside others
     slow: bool = False
+    local: bool = False  # whether it disturbs nothing beyond its own namespace
 
     @property
     def key(self) -> tuple[int, int]:
@@ -41,9 +43,11 @@ class Order:
     seed: int
     beside: Sequence[Unit]
     alone: Sequence[Unit]
+    apart: int = 0  # between the two: scenarios that run beside those of other profiles
 
     def __str__(self) -> str:
         parts = [f"{len(self.beside)} scenarios beside each other", f"{len(self.alone)} alone after them"]
+        parts[1:1] = [f"{self.apart} beside those of other profiles"] if self.apart else []
         return f"{', '.join(parts)}; at random with seed {self.seed} (the same order again: --seed {self.seed})"
 
 
@@ -55,7 +59,7 @@ def harm_of(tags: Collection[str]) -> int:
 def order_of(features: Sequence[Any], config: Any, seed: int) -> Order:
     """All scenarios that the selection asks for, shuffled by the seed."""
     units = [
-        Unit(place, number, harm_of({str(tag) for tag in scenario.effective_tags}), "slow" in scenario.effective_tags)
+        _unit(place, number, {str(tag) for tag in scenario.effective_tags})
         for place, feature in enumerate(features)
         for number, scenario in enumerate(feature.walk_scenarios())
         if is_chosen(scenario, config)
@@ -67,6 +71,11 @@ def order_of(features: Sequence[Any], config: Any, seed: int) -> Order:
         (unit for unit in units if unit.harm), key=lambda unit: (unit.harm, platforms.index(platforms[unit.feature]))
     )
     return Order(seed, sorted((unit for unit in units if not unit.harm), key=lambda unit: not unit.slow), alone)
+
+
+def _unit(feature: int, scenario: int, tags: Collection[str]) -> Unit:
+    harm = harm_of(tags)
+    return Unit(feature, scenario, harm, "slow" in tags, local=harm == 1 and _WHOLE_CLUSTER.isdisjoint(tags))
 
 
 def is_chosen(scenario: Any, config: Any) -> bool:

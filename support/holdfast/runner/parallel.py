@@ -26,6 +26,7 @@ from holdfast.clusters.capacity import SystemScheduler
 from holdfast.report.dead_workers import report_lost
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.guard import NothingRunGuard
+from holdfast.runner.lanes import Lanes, lanes_of, room_in
 from holdfast.runner.order import Order, Unit, is_chosen, order_of, seed_from
 from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.subjects import subject_of
@@ -48,6 +49,7 @@ class _Worker:
     begun: bool = False
     told_to_end: bool = False
     ended: bool = False
+    in_lanes: bool = False  # whether it has lived beside faults of other workers, whose end releases its Lease
     process: Any = None
 
 
@@ -117,9 +119,16 @@ class _Crew:
         self._failed = self._begun_once = False
         self._numbers = 0
         self._width = 1 if not order.beside else min(self._jobs, len(order.beside))
-        beside, alone = (list(filter(self._is_promised, units)) for units in (order.beside, order.alone))
-        told = Order(order.seed, beside, alone)
-        _say(f"{told}; {self._width} workers.\n" if self._width > 1 else f"{told}; one worker.\n")
+        self._order, self._where, self._lanes = order, where, Lanes()
+
+    def _plan(self) -> None:
+        """Takes what may run side by side out of what runs alone, and says how the run goes."""
+        promised = {unit: self._profile_of(unit) for unit in filter(self._is_promised, self._alone)}
+        self._lanes = lanes_of(promised, self._profiles, lambda: min(self._jobs, room_in(self._where)))
+        self._alone = deque(unit for unit in self._alone if unit not in self._lanes)
+        beside, alone = (list(filter(self._is_promised, units)) for units in (self._beside, self._alone))
+        told, width = Order(self._order.seed, beside, alone, len(self._lanes)), max(self._width, self._lanes.width)
+        _say(f"{told}; {width} workers.\n" if width > 1 else f"{told}; one worker.\n")
 
     def _is_promised(self, unit: Unit) -> bool:
         return not subject_of(self._runner.features[unit.feature]).missing
@@ -130,6 +139,7 @@ class _Crew:
             raise RuntimeError(f"threads before the workers were forked: {threading.enumerate()}")
         with handled_by(raised):
             try:
+                self._plan()
                 self._make_room_at_once()
                 while self._staff():
                     self._listen()
@@ -142,13 +152,15 @@ class _Crew:
     def _make_room_at_once(self) -> None:
         """A system that will have the machine for itself has it from the start, where no other one is tested."""
         units = filter(self._is_promised, [*self._beside, *self._alone])
-        if self._alone and len({self._namespace_of(unit) for unit in units}) == 1:
+        if self._alone and not self._lanes and len({self._namespace_of(unit) for unit in units}) == 1:
             self._make_room(self._alone[0])
 
     def _staff(self) -> bool:
         """Starts workers while there is something for them to do; whether any is running."""
         while self._beside and len(self._workers) < self._width:
             self._start(self._beside.popleft())
+        while self._lanes_begin() and len(self._workers) < self._lanes.width and (unit := self._next_in_lane()):
+            self._start(unit)
         if not self._workers and self._alone:
             self._start(self._next_alone())
         return bool(self._workers)
@@ -195,6 +207,8 @@ class _Crew:
         unpack(feature, scenario, state)
         undefined = [step for step in scenario.all_steps if step.status.name == "undefined"]
         self._runner.undefined_steps.extend(undefined)
+        for other in self._workers if worker.unit in self._lanes else ():
+            other.in_lanes = True
         worker.unit = None
         self._idle.append(worker)
         red = scenario.status.has_failed() or bool(state["around"])
@@ -208,12 +222,29 @@ class _Crew:
             staying = [worker for worker in self._workers if not worker.told_to_end]
             if self._beside:
                 self._send(self._idle.pop(), self._beside.popleft())
-            elif len(staying) > 1 or not self._alone:
+            elif self._lanes or any(unit in self._lanes for unit in self._running()):
+                # Idle ones wait: all workers share the run's Lease, and one that ends releases it.
+                if not (self._lanes_begin() and (unit := self._next_in_lane())):
+                    return
+                self._send(self._idle.pop(), unit)
+            elif len(staying) > 1 or not self._alone or self._idle[-1].in_lanes:
                 self._send(self._idle.pop(), None)
             elif len(self._workers) == 1:
                 self._send(self._idle.pop(), self._next_alone())
             else:
                 return
+
+    def _running(self) -> list[Unit]:
+        return [worker.unit for worker in self._workers if worker.unit]
+
+    def _lanes_begin(self) -> bool:
+        """Whether no harmless scenario is left, which a fault would disturb."""
+        return not self._beside and all(unit in self._lanes for unit in self._running())
+
+    def _next_in_lane(self) -> Unit | None:
+        if unit := self._lanes.take(self._running()):
+            self._room.make_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
+        return unit
 
     def _next_alone(self) -> Unit:
         self._make_room(unit := self._alone.popleft())
@@ -225,8 +256,11 @@ class _Crew:
             self._room.make_for(namespace)
 
     def _namespace_of(self, unit: Unit) -> str:
-        profile = self._profiles.get(subject_of(self._runner.features[unit.feature]).profile)
+        profile = self._profiles.get(self._profile_of(unit))
         return profile.cluster.namespace if profile else ""
+
+    def _profile_of(self, unit: Unit) -> str:
+        return subject_of(self._runner.features[unit.feature]).profile
 
     def _send(self, worker: _Worker, unit: Unit | None) -> None:
         worker.unit, worker.told_to_end = unit, unit is None
@@ -276,6 +310,7 @@ class _Crew:
 
     def _drop_rest(self) -> None:
         self._beside.clear()
+        self._lanes.clear()
         self._alone.clear()
 
     def _stop(self) -> None:

@@ -24,6 +24,7 @@ from holdfast.clusters.sabotage import Sabotage, Saboteur, catalogue, together
 from holdfast.profiles import load_profile
 from holdfast.report import folders
 from holdfast.report.proofs import keep_proof
+from holdfast.report.verdict import result_of
 from holdfast.runner import provision, run
 from holdfast.runner.conclusion import scenarios_by_promise
 
@@ -50,13 +51,13 @@ class Outcome:
 def outcomes(results: Path) -> dict[str, Outcome]:
     """Statuses and messages per promise, read from a folder of Allure results."""
     found: dict[str, Outcome] = {}
-    for path in sorted(results.glob("*-result.json")):
-        result = json.loads(path.read_text(encoding="utf-8"))
-        for promise in {label["value"] for label in result.get("labels", []) if label["name"] == "requirement"}:
+    told = (json.loads(path.read_text(encoding="utf-8")) for path in sorted(results.glob("*-result.json")))
+    for result in (finding for one in told for finding in result_of({"name": "", **one}).findings()):
+        for promise in result.promises:
             outcome = found.setdefault(promise, Outcome())
-            outcome.statuses.append(result["status"])
-            if result["status"] == "failed":
-                outcome.messages.append(result.get("statusDetails", {}).get("message", ""))
+            outcome.statuses.append(result.status)
+            if result.status == "failed":
+                outcome.messages.append(result.message)
     return found
 
 

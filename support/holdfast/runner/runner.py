@@ -28,7 +28,7 @@ from holdfast.profiles import load_profile, profile_names
 from holdfast.report import junit
 from holdfast.report.console import print_anything
 from holdfast.report.folders import refuse_unwritable
-from holdfast.runner import workspace
+from holdfast.runner import shared_faults, workspace
 from holdfast.runner.order import is_chosen
 from holdfast.runner.reading import mistakes, selection
 from holdfast.runner.reading.spelling import respell
@@ -155,6 +155,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if features is not None:
             return bool(super().run_model(features))
         selection.choose_as_reported(self.config, self.features)
+        shared_faults.divide(self.features, self.config)
         meant = [one for one in self.features if selection.may_be_meant(Path(one.filename), self.config)]
         mistakes.refuse(mistakes.steps_in_descriptions(meant, the_step_registry))
         respell(self._chosen(), the_step_registry)

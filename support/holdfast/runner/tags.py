@@ -30,6 +30,7 @@ from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import Profile
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.stores import KINDS
+from holdfast.runner.shared_faults import EachPromise
 
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
 _ALLURE = (
@@ -239,7 +240,7 @@ def spelt_out(config: Any) -> Any:
 
     spelt = [re.sub(r"[^\s()]+", promised, expression) for expression in chosen if expression]
     by_day = [] if any("nightly" in expression for expression in spelt) else ["not @nightly"]
-    config.tag_expression = make_tag_expression([*spelt, *by_day])
+    config.tag_expression = EachPromise(make_tag_expression([*spelt, *by_day]))
     return config
 
 

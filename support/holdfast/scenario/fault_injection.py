@@ -50,6 +50,7 @@ class Injector:
     sizes: Mapping[str, int]  # of what an autoscaler sizes, before the first fault
     arranged: Arrangement  # before the first fault
     open: list[Injection] = field(default_factory=list)
+    stated: list[Injection] = field(default_factory=list)  # those that must last as long as their steps say
     calm: float = 0.0  # seconds for which full strength must hold
     struck: bool = False  # whether anything may have been broken
 

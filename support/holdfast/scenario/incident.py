@@ -9,7 +9,9 @@ from typing import Self
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Fault, Injection
+from holdfast.kube import ApiError
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.downtime import Moment
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
@@ -17,7 +19,7 @@ from holdfast.observer.verdicts import Measurement, Verdict, measure
 from holdfast.report.attach import attach_svg, attach_table
 from holdfast.report.charts import FAIL, INFO, OK, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
 from holdfast.report.outages import Outage
-from holdfast.scenario.fault_injection import after_a_loss, injector, warm_up
+from holdfast.scenario.fault_injection import Injector, after_a_loss, injector, warm_up
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
@@ -26,6 +28,7 @@ from holdfast.scenario.world import World
 # Reaching for what was away costs a few seconds after the fault has ended; the traffic goes on until then.
 _AFTER_S = 2.0
 _LOOK_S = 5.0  # seconds to check every component
+_LEASE_S = 0.5  # seconds between two looks whether the run was halted
 _SHOWN = 3  # different answers that show the pattern
 _OUTCOMES = {"ok": OK, "fail": FAIL}  # everything else: outcome unknown
 
@@ -75,6 +78,8 @@ class Incident:
     missing: str = field(default="missing after failover", kw_only=True)  # the wording for lost writes
     # Causes of downtime after the fault has ended; gets the promised seconds, and is called after them.
     aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
+    ends_early: bool = field(default=False, init=False)  # whether the fault ends when its effect has been judged
+    cut_short: float = field(default=math.inf, init=False)  # when holdfast ended it before its time, as `fault`
     # Since `strike`:
     injection: Injection = field(init=False)
     bar: RecoveryBudget = field(init=False)  # what the live settings allow
@@ -117,6 +122,7 @@ class Incident:
         self.instances = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
         whom = hit or ([self.leader] if self.leader else [])
         runs = [self.traffic.run, *self.traffic.others]
+        self.traffic.thicken()
         self.injection = ready.inject(fault, runs, whom, alongside=alongside)
         return self
 
@@ -129,7 +135,22 @@ class Incident:
 
         `since`: a later moment, where the verdict counts from it.
         """
-        self.traffic.settle(since.before if since else self.in_effect, limit + self.world.suite.limits.settle)
+        within = limit + self.world.suite.limits.settle
+        self.traffic.settle(since.before if since else self.in_effect, within, self.is_spent)
+
+    @property
+    def lasts(self) -> bool:
+        """Whether it is a fault with a duration that has not been ended."""
+        return bool(self.injection.fault.seconds) and self.injection in injector(self.world).open
+
+    def is_spent(self) -> bool:
+        """Whether the fault can do no more to the traffic: it is over, and every workload is whole again."""
+        if self.lasts:
+            return False
+        try:
+            return not any(one.problems(Deadline(_LOOK_S)) for one in self.system.workloads)
+        except (ApiError, QuestionFailed, Unknown):
+            return False
 
     def stop_all(self, since: Moment | None = None) -> None:
         """Stops all probes, as soon as enough was confirmed after the last failure, and after `since`."""
@@ -141,9 +162,17 @@ class Incident:
         ready = injector(self.world)
         if self.injection not in ready.open:
             return
-        ends = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds + _AFTER_S
-        wait_until(self.world, ends, "The fault does not end")
+        ends = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds
+        if self.ends_early and self.await_effect(ends - SYSTEM_CLOCK.now()):
+            self.cut_short = self.traffic.run.mark("cut short")
+        else:
+            wait_until(self.world, ends + _AFTER_S, "The fault does not end")
         ready.end(self.injection, [self.traffic.run])
+
+    def await_effect(self, within: float) -> bool:
+        """Waits until a lasting fault has shown all that it does; False when only its whole duration can tell."""
+        del within
+        return False
 
     def end(self) -> Moment:
         """Waits for the end of the fault and returns its bounds. Raises Unknown when it was not observed."""
@@ -151,7 +180,7 @@ class Incident:
         seen_over = self.traffic.run.marks.get(self.injection.ended)
         if seen_over is None:
             raise Unknown("the end of the failure was not observed")
-        return Moment(self.in_effect + self.injection.fault.seconds, seen_over)
+        return Moment(min(self.cut_short, self.in_effect + self.injection.fault.seconds), seen_over)
 
     def confirmed_after(self) -> list[Attempt]:
         """Confirmed writes of every kind that began after the fault was in effect and name the confirming member."""
@@ -163,7 +192,7 @@ class Incident:
     ) -> Judged:
         """Whether requests succeeded again `limit` seconds after the fault, or after a later moment of it.
 
-        Waits until that is decided, stops the traffic, measures, judges, and draws the chart, in this order. A later
+        Waits until that is decided, measures, judges, and draws the chart, in this order. A later
         moment has causes and measurements of its own, given here.
         """
         if self.shows_late:
@@ -181,8 +210,8 @@ class Incident:
         return Judged(verdict, why, found).attach("Figures of the incident")
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
-        """The downtime of one probe; stops the traffic."""
-        journal = self.traffic.stop()
+        """The downtime of one probe; stops the traffic, unless it goes on."""
+        journal = self.traffic.observed()
         until = self.traffic.settled_until
         return measure(journal, probe, self.fault, self.in_effect, until=until, since=since)
 
@@ -237,10 +266,16 @@ class Incident:
         ]
         if verdict.kept and bounds.lower > self.bar.seconds:
             found.append(("remark", "slower than its settings allow, inside the promise"))
-        if warming := self.traffic.stop().failed_unsteady(self.traffic.leading):
+        if warming := self.traffic.observed().failed_unsteady(self.traffic.leading):
             told = "; ".join(sorted({one.error for one in warming}))
             found.append(("remark", f"{len(warming)} attempts failed while the customers warmed up: {told}"))
         return found
+
+    def _lasted(self) -> float | None:
+        """Seconds of a fault with a duration; None for one that ends after this verdict, at a moment not yet known."""
+        if self.ends_early and self.lasts:
+            return None
+        return min(self.injection.fault.seconds, self.cut_short - self.fault) or None
 
     def _picture(self, seen: Measurement, limit: float, verdict: Verdict) -> str:
         """The chart of the attempts around the fault, with bounds, limit and recovery budget."""
@@ -252,7 +287,7 @@ class Incident:
             title=f"{titles[seen.probe].capitalize()}: {verdict.reason}",
             series=[ChartSeries(title, [_point(one, zero) for one in found]) for title, found in probes if found],
             fault=f"{fault.target}: {fault.kind}",
-            fault_until=fault.seconds or None,
+            fault_until=self._lasted(),
             lower=Span(worst.first_failed - zero, worst.last_failed - zero) if worst else None,
             upper=Span(worst.last_good - zero, worst.back - zero) if worst and worst.recovered else None,
             limit=limit,
@@ -305,15 +340,16 @@ def judge_after_end(incident: Incident, limit: float) -> Judged:
     Raises Unknown when its end was not observed.
     """
     end = incident.end()
-    over = f"{incident.injection.fault.seconds:g} to {end.before - incident.in_effect:.1f} s after it had begun"
+    over = f"{round(end.after - incident.in_effect, 1):g} to {end.before - incident.in_effect:.1f} s after it had begun"
     judged = incident.judge(limit, end, figures=[("failure over", over)])
     return judged if judged.verdict.kept else replace(judged, causes=[*incident.aftermath(limit), *judged.causes])
 
 
 def end_failures(world: World) -> None:
-    """Ends all faults, once the traffic has met their full length. Raises Unknown when none was injected."""
+    """Ends all faults, once they have lasted as long as their steps say. Raises Unknown when none was injected."""
     if incident := world.find_incident(Incident):
         incident.await_end()
+    keep_durations(world)
     after_a_loss(world).end_all()
 
 
@@ -322,4 +358,28 @@ def wait_until(world: World, moment: float, reason: str) -> None:
         "that moment", lambda now: [] if now >= moment else [f"{moment - now:.0f} s to go"]
     )
     left = max(0.0, moment - SYSTEM_CLOCK.now()) + _AFTER_S
-    world.eventually(lambda _: SYSTEM_CLOCK.now(), reached, left, reason, must_take_it=True)
+
+    def pause(_: Deadline) -> None:
+        SYSTEM_CLOCK.sleep(min(_LEASE_S, max(0.0, moment - SYSTEM_CLOCK.now())))
+
+    world.eventually(lambda _: SYSTEM_CLOCK.now(), reached, left, reason, pause=pause, must_take_it=True)
+
+
+def lasting(world: World, begin: Callable[[], object], *, up_to: bool = False) -> None:
+    """Begins a fault whose duration a step states. A green scenario waits for its end, unless it lasts `up_to` then."""
+    made = world.things.find(Injector)
+    before = list(made.open) if made else []
+    begin()
+    made, incident = world.things.find(Injector), world.find_incident(Incident)
+    begun = [one for one in made.open if one not in before] if made else []
+    if made and not up_to:
+        made.stated += begun
+    if incident and incident.injection in begun:
+        incident.ends_early = up_to
+
+
+def keep_durations(world: World) -> None:
+    """Waits until every fault has lasted as long as its step says."""
+    made = world.things.find(Injector)
+    if made and (ends := [one.until for one in made.open if one in made.stated]):
+        wait_until(world, max(ends) + _AFTER_S, "The fault does not end")

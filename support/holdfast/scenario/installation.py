@@ -30,7 +30,7 @@ if TYPE_CHECKING:  # both are built on this module
     from holdfast.stores.store import Store
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_ANSWER_S = 5.0  # seconds for one response of a pod, as long as any promise about it
+ANSWER_S = 5.0  # seconds for one response of a pod, as long as any promise about it
 
 
 CleanUp = Callable[[str, Callable[[], None]], None]
@@ -98,7 +98,11 @@ class Installation:
 
     def pace(self, usual: float) -> float:
         """The request rate of this run, given the usual one."""
-        return self._suite.settings.pace(usual)
+        return self.capped(self._suite.settings.pace(usual))
+
+    def capped(self, rate: float) -> float:
+        """This many attempts per second, or as many as the profile allows."""
+        return min(rate, self.profile.most_per_second)
 
     # Hooks for a system; without one the components rely on what they see themselves.
 
@@ -171,7 +175,7 @@ class Installation:
     def is_idle(self, name: str, pod: Pod, since: str) -> str:
         """Why a pod does not do its work yet, empty when it does. `since`: the mark when it was made."""
         del since
-        return self.exchanges[name](pod.ip, _ANSWER_S)
+        return self.exchanges[name](pod.ip, ANSWER_S)
 
     @property
     def observer(self) -> Observer:
@@ -302,7 +306,11 @@ class Installation:
         except NotFound:
             data = {}
         if key not in data:
-            raise Unknown(f"the credential {place} is not there")
+            has = f"has the keys {', '.join(sorted(data))}" if data else "is missing or empty"
+            raise Unknown(
+                f"the credential {place} is not there\n"
+                f"Remedy:    The Secret {name} in {self.namespace} {has}. Correct <secret>/<key> in the profile."
+            )
         value = base64.b64decode(data[key]).decode()
         REDACTOR.register(value)
         return value
@@ -327,16 +335,16 @@ class InClusterClient:
         self.base, self.host = base, host
         self._observer, self._run = observer, run
 
-    def send(self, method: str, path: str, body: Any = None, headers: Any = None, within: float = _ANSWER_S) -> Answer:
+    def send(self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S) -> Answer:
         """One request, with the same interface as IngressClient."""
         call = numbered(Call(method, path, body, headers or {}), self._run, Host=self.host)
         came = self._observer.ask_http(self.base + path, method=method, headers=call.headers, json=body, within=within)
         return _answer(call, came)
 
-    def ask(self, call: Call, within: float = _ANSWER_S) -> Answer:
+    def ask(self, call: Call, within: float = ANSWER_S) -> Answer:
         return self.send(call.method, call.path, call.body, call.headers, within)
 
-    def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = _ANSWER_S) -> list[Answer]:
+    def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = ANSWER_S) -> list[Answer]:
         """Several exchanges, so many at the same time, or all of them; each on a connection of its own."""
         complete = [numbered(call, self._run, Host=self.host) for call in calls]
         came = self._observer.ask_http_often(self.base, complete, at_once or len(complete), within)

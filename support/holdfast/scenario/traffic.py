@@ -1,4 +1,4 @@
-"""The traffic during a fault: open-loop probes inside the cluster, which keep their rate whatever the system does."""
+"""The traffic during a fault: open-loop probes inside the cluster, which never fall below their rate for a fault."""
 
 from __future__ import annotations
 
@@ -7,15 +7,16 @@ import secrets
 from bisect import bisect_left
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from math import inf
+from math import inf, nextafter
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.base.waiting import Broken, Unknown, briskly, eventually
 from holdfast.kube import ApiError
-from holdfast.observer.attempts import Attempt, Journal, newest_row
+from holdfast.observer.agent.pace import SLOWEST
+from holdfast.observer.attempts import Attempt, Journal, Row, newest_row
 from holdfast.observer.downtime import HOLD_S
 from holdfast.observer.ledger import StoredRow
-from holdfast.observer.run import ObserverError, ProbeRun
+from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
 from holdfast.observer.verdicts import NEEDED
 from holdfast.report.metrics import Answers
 from holdfast.scenario.installation import Installation
@@ -24,7 +25,6 @@ from holdfast.scenario.world import World
 
 # holdfast's own probes, and the system's probe that addresses each pod in turn.
 DIRECT, MINORITY, CACHE, INSTANCES = "direct", "minority", "copied", "instances"
-DENSE = "dense"  # extra traffic, only while a fault is in effect
 THROUGH = "through"  # prefix of the probes through each ingress node
 
 # Chart titles of holdfast's own probes; a system names its own.
@@ -65,6 +65,10 @@ class Traffic:
     names: dict[str, str] = field(default_factory=dict)  # by address: of those members that were seen
     groups: Mapping[str, str] = field(default_factory=dict)  # probe -> whose it is, where each group is judged alone
     promised_gap: float | None = None  # seconds without a success that a step has allowed
+    most: float = 0.0  # attempts per second to which it may speed up, as far as the target takes them; 0: it does not
+    dense: bool = False  # whether it is cheap enough for that while a fault is in effect, too
+    goes_on: bool = False  # whether it runs on after a verdict, for the promises that are judged later
+    _allowed: tuple[float, bool] = (0.0, False)  # what the observer was last told
 
     # Hooks for a system's own traffic.
 
@@ -94,14 +98,23 @@ class Traffic:
         """Starts a probe through each of these ingress nodes, name -> address. Raises Unknown when it cannot."""
         raise Unknown(f"these customers cannot choose between entrances: {', '.join(entrances)}")
 
-    def thicken(self, within: float) -> None:
-        """Starts the probe DENSE, where the system has one, and returns when it runs."""
+    def hurry(self, most: float = inf) -> None:
+        """Speeds up as far as the target takes it without strain, to collect a sample while no fault is in effect."""
+        self._allow(min(most, self.most), dense=False)
+
+    def thicken(self) -> None:
+        """Goes as fast as it could before, where that is cheap: a fault is about to take effect."""
+        self._allow(self.most if self.dense else 0.0, dense=self.dense)
 
     def thin_out(self) -> None:
-        """Those of `thicken` go again."""
-        for other in self.others:
-            if DENSE in other.journal.rates and not other.journal.ended:
-                other.stop(_STOP_S)
+        """Only the steady attempts go on."""
+        self._allow(0.0, dense=False)
+
+    def _allow(self, most: float, *, dense: bool) -> None:
+        if self.journal is None and self._allowed != (most, dense):
+            with contextlib.suppress(ObserverError):  # whoever reads the journal next says so
+                self.run.allow(most, dense=dense)
+                self._allowed = (most, dense)
 
     @property
     def writers(self) -> Sequence[str]:
@@ -124,18 +137,36 @@ class Traffic:
         Raises Unknown when there are too few of them. When they do not come in a row nothing is raised: the verdict
         says that attempts had failed before the fault.
         """
-        self.run.wait_confirmed(self.needed, self.leading, within)
-        self._await_row(self._steady, within)
+        self.hurry()
+        try:
+            self.run.wait_confirmed(self.needed, self.leading, within)
+            self._await_row(self._steady, within)
+        except Unknown as few:
+            raise Unknown("; ".join([str(few), *self.rate_limit()])) from few
+        finally:
+            self.thin_out()
 
-    def settle(self, since: float, within: float) -> None:
+    def rate_limit(self) -> list[str]:
+        """What a rate limit has done to the measurement, with the remedy; empty when there was no 429."""
+        if not (count := len(self.run.journal.throttled)):
+            return []
+        rate = sum(self.run.journal.rates.values())
+        remedy = "set most_per_second in the profile to what it allows" if rate > SLOWEST else "raise that limit"
+        return [f"the website answered {count} requests with 429: {remedy}, or exempt the observer's pods from it"]
+
+    def settle(self, since: float, within: float, spent: Callable[[], bool] = bool) -> None:
         """Waits until as many attempts as a verdict needs were confirmed after the last one that was not.
+
+        Extra attempts count only once the fault is `spent`. Until then it is watched for as long as the steady ones
+        take: its effect may come late, or twice.
 
         What begins between this and the end of the observation is in the ledger, but no verdict waits for it.
         Says nothing when they stay out: the verdict over the bounds says it better.
         """
         if self.journal is not None:
             return
-        self._await_row(lambda: self._in_a_row(since), within)
+        self._await_row(lambda: self._in_a_row(since, spent), within)
+        self.thin_out()
 
     def _await_row(self, look: Callable[[], int], within: float) -> None:
         """Waits until enough are confirmed one after the other; says nothing when they are not."""
@@ -143,7 +174,7 @@ class Traffic:
             f"{self.needed} confirmed in a row", lambda seen: [] if seen >= self.needed else [f"{seen} so far"]
         )
         with contextlib.suppress(AssertionError):
-            eventually(lambda _: look(), enough, within, "Confirmed", retrying=(ObserverError,))
+            eventually(lambda _: look(), enough, within, "Confirmed", retrying=(ObserverError,), pause=briskly(LOOK_S))
 
     def _steady(self) -> int:
         """Confirmed in a row before the fault; failures during the warm-up say nothing of the fault."""
@@ -153,12 +184,29 @@ class Traffic:
             self.run.journal.steady_since = max(row.since for row in rows)
         return confirmed
 
-    def _in_a_row(self, since: float) -> int:
+    def _in_a_row(self, since: float, spent: Callable[[], bool] = bool) -> int:
         """Confirmed after the last failure; none until they have lasted as long as it takes to count as back."""
         rows = [newest_row(self.run.attempts(name), since) for name in (self.leading, *self.beside)]
-        confirmed = min(row.confirmed if row.held >= HOLD_S else 0 for row in rows)
-        self.settled_until = max(row.horizon for row in rows) if confirmed >= self.needed else float("inf")
+        self._pace_for(rows)
+        confirmed = min(row.steady if row.held >= HOLD_S else 0 for row in rows)
+        if confirmed < self.needed and all(row.held >= HOLD_S and row.confirmed >= self.needed for row in rows):
+            confirmed = min(row.confirmed for row in rows) if spent() else confirmed
+        self.settled_until = max(row.horizon for row in rows) if confirmed >= self.needed else inf
+        if confirmed >= self.needed and self.goes_on:  # what begins later has not been waited for
+            newest = max(one.start for one in self.run.journal.attempts(self.leading))
+            self.settled_until = min(self.settled_until, nextafter(newest, inf))
         return confirmed
+
+    def _pace_for(self, rows: Sequence[Row]) -> None:
+        """Hurries only while samples are lacking, and leaves a system in peace that has only just come back."""
+        if all(row.held >= HOLD_S for row in rows) and any(row.confirmed < self.needed for row in rows):
+            self.hurry()
+        elif not self._allowed[1]:  # dense ones bound the outage
+            self.thin_out()
+
+    def observed(self) -> Journal:
+        """The journal for a verdict, which looks as far as `settled_until`. Stops the traffic unless it goes on."""
+        return self.run.journal if self.goes_on and self.settled_until < inf else self.stop()
 
     def stop(self) -> Journal:
         """Stops the probes, waits for attempts in flight, and reads everything. Idempotent.
@@ -226,9 +274,20 @@ class Traffic:
         return sum(not other.journal.ended for other in self.others)
 
 
+@dataclass(slots=True)
+class Writers(Traffic):
+    """holdfast's own writers to a store."""
+
+    who: str = "programs"
+    most: float = 200.0  # one every 5 ms bounds an outage, and meets the 200 ms that asynchronous commits may lose
+    dense: bool = True
+    goes_on: bool = True
+
+
 def begin(world: World, traffic: Traffic) -> None:
     """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline."""
     world.traffic = traffic
+    traffic.most = world.installation.pace(traffic.most) if traffic.most else 0.0
     world.clean_ups.add("stop the customers", lambda: _stop(traffic))
 
 

@@ -78,6 +78,7 @@ class World:
     things: Things = field(default_factory=Things)
     clean_ups: CleanUps = field(default_factory=CleanUps)
     remarks: list[str] = field(default_factory=list)
+    ending: bool = False  # whether the step that runs is the scenario's last
     contradiction: str = ""  # to an earlier attempt, if this one ends well
     # Promises that hold whatever the scenario is about, and whether they were seen to be kept in it.
     invariants: dict[str, bool] = field(default_factory=dict)

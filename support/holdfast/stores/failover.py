@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
+import contextlib
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from holdfast.base.expect import expect
-from holdfast.base.matchers import without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
+from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Injection
+from holdfast.kube import ApiError
 from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Moment
+from holdfast.observer.downtime import HOLD_S, Moment
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.observer.run import ObserverError
 from holdfast.observer.verdicts import Measurement
 from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.report.charts import load_meanwhile
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.incident import Figure, Incident, Judged, judge_after_end, keeps_the_promise
@@ -77,6 +82,47 @@ class Failover(Incident):
         later = [one for one in self.confirmed_after() if term_of(one) > self.term]
         return sorted(later, key=lambda one: one.end)
 
+    def succeeded(self) -> float:
+        """When a member first confirmed a write that had confirmed none before the fault; infinite until then."""
+        found = [one for one in self.traffic.run.attempts() if one.ok and one.answered_by]
+        former = {one.answered_by for one in found if one.end < self.fault}
+        return min((one.end for one in found if one.answered_by not in former), default=math.inf)
+
+    def is_spent(self) -> bool:
+        """A fault that lasts is spent when another member has taken over; any other when all members follow again."""
+        try:
+            if self.lasts:
+                return SYSTEM_CLOCK.now() - self.traffic.run.to_suite_time(self.succeeded()) >= HOLD_S
+            return not self.store.unsettled(Deadline(LOOK_S))
+        except (ApiError, ObserverError, QuestionFailed, Unknown):
+            return False
+
+    def await_effect(self, within: float) -> bool:
+        """Until writes hold again. A fault that shows late has not shown before another member has taken over."""
+        deadline = Deadline(within)
+        if self.shows_late:
+            shown: ComplaintMatcher[bool] = without_complaints("a takeover", lambda spent: [] if spent else ["none"])
+            with contextlib.suppress(Broken):
+                eventually(self._spent, shown, deadline.left(), "No other member took over")
+        self.traffic.settle(self.in_effect, deadline.left(), self.is_spent)
+        return not deadline.over
+
+    def _spent(self, _: Deadline) -> bool:
+        self.world.suite.check_lease()
+        return self.is_spent()
+
+    def see_through(self) -> None:
+        """Ends a fault that lasts up to some time, and keeps writing until its members are back, or late."""
+        if self.ends_early and self.lasts:
+            self.await_end()
+            with contextlib.suppress(Broken):  # another promise
+                self.store.await_rejoin(self.world, self.world.suite.limits.rejoin)
+
+    def stop_all(self, since: Moment | None = None) -> None:
+        """A member that comes back may take writes with it, so the writers wait for that."""
+        self.see_through()
+        Incident.stop_all(self, since)
+
     def led_after(self) -> tuple[str, str]:
         """The member that confirmed last, and its term."""
         last = max(self.confirmed_after(), key=lambda one: one.end, default=None)
@@ -122,6 +168,9 @@ def begin(world: World, noun: str) -> Failover:
     if blocked := store.failover_blocked():
         raise Broken(f"The {noun} would not come back by itself, so {nothing_stopped(world)}.\nSeen:      {blocked}")
     refuse_loss(world, store)
+    if (traffic := world.find_traffic()) and traffic.dense:  # cheap enough to warm up during the checks
+        traffic.hurry()
+        load_meanwhile()
     if store.labelled and not injector(world).struck:  # after an earlier fault a member may rightly be silent
         demand_one_leader(world, store)
     warm_up(world)

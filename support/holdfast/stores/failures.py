@@ -10,6 +10,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import NodeCutOff, NodePowerOff
+from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.volumes import VolumeFull
 from holdfast.observer import recovery_budget
 from holdfast.observer.downtime import Moment
@@ -31,10 +32,7 @@ def lose_leader(world: World, noun: str, loss: str) -> Failover:
     incident = begin(world, noun)
     incident.once = True
     fault, budget = incident.store.lost(incident.leader, loss), incident.budget("restart")
-    incident.traffic.thicken(world.suite.limits.warm_up)
-    incident.strike(fault, budget)
-    incident.traffic.thin_out()
-    return incident
+    return incident.strike(fault, budget)
 
 
 def crash(world: World, noun: str) -> None:
@@ -53,7 +51,10 @@ def freeze(world: World, noun: str, whom: Literal["primary", "replicas", "all"],
     pods = {"primary": lambda: [incident.leader], "replicas": store.followers, "all": store.ready_pods}[whom]()
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
-    return incident.strike(store.frozen(pods, seconds), incident.budget("takeover"), pods)
+    fault = store.frozen(pods, seconds)
+    if whom == "primary" and isinstance(fault, ProcessesFrozen):
+        fault.timing = store.await_worst_moment
+    return incident.strike(fault, incident.budget("takeover"), pods)
 
 
 def freeze_follower(world: World, noun: str, role: Literal["synchronous", "other"], seconds: float) -> Failover:

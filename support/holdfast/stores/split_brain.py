@@ -39,6 +39,7 @@ def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
 def signs(world: World) -> list[str]:
     """Every sign of a second primary since the fault: by confirmations, by timelines, and by polling for a while."""
     incident = Failover.of(world)
+    incident.see_through()
     judged = judge_one_at_a_time(incident)
     found = list(keeps_the_promise("one member at a time").complaints(judged))
     found += turns(incident) if incident.once else []

@@ -60,7 +60,10 @@ class Store(Workload, ABC):
 
     @abstractmethod
     def risks(self, deadline: Deadline) -> list[str]:
-        """The settings by which a confirmed write could be lost with the primary. No fault is injected then."""
+        """The settings by which a confirmed write could be lost with the primary. No fault is injected then.
+
+        One that is Final is told at once; for the others to pass, the smoke test waits.
+        """
 
     @abstractmethod
     def write(self) -> Traffic:
@@ -78,6 +81,9 @@ class Store(Workload, ABC):
     def takeover(self) -> RecoveryBudget:
         """How long its live settings allow for replacing a silent primary."""
         return NOT_DERIVED
+
+    def await_worst_moment(self) -> None:
+        """Waits for the moment at which a silent primary is replaced latest, so that no verdict depends on luck."""
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
         """A planned change of the primary, to `candidate` if one is named. `awaited`: its proof is the new primary."""

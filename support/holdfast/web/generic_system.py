@@ -10,6 +10,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.scenario.installation import InClusterClient, Installation, ingresses_by_node
 from holdfast.scenario.traffic import Traffic
 from holdfast.web import visitors
+from holdfast.web.rate_limits import YieldingClient
 
 _OF_ADDRESSES = str.maketrans("", "", "0123456789.:")  # a host of only these characters is an IP address
 
@@ -52,7 +53,7 @@ class GenericSystem(Installation):
         if site.service:
             inside = site.host.replace(site.service, f"{site.service}.{self.namespace}", 1)
             bases = {f"the Service {site.service}": f"{site.scheme}://{inside}"}
-        return {name: InClusterClient(self.observer, base, site.host, self.run) for name, base in bases.items()}
+        return {name: YieldingClient(self.observer, base, site.host, self.run) for name, base in bases.items()}
 
     @cached_property
     def website(self) -> InClusterClient:

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from statistics import median
 from typing import TYPE_CHECKING
 from urllib.parse import urljoin, urlsplit
 
@@ -15,7 +13,7 @@ from holdfast.clients.http import Answer, Way
 from holdfast.observer.ledger import StoredRow
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec
 from holdfast.profiles.model import Web
-from holdfast.scenario.traffic import DENSE, LONGEST_S, THROUGH, Traffic, new_ledger
+from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic, new_ledger
 from holdfast.web.ingress import unserved_host
 from holdfast.web.observer_blocked import refuse_if_blocked
 from holdfast.web.read_back import Written, try_out
@@ -24,9 +22,9 @@ if TYPE_CHECKING:  # avoids an import cycle
     from holdfast.web.generic_system import GenericSystem
 
 LOOKS, WRITES = "looks", "writes"
-_TITLES = {LOOKS: "looks at pages", WRITES: "writes", DENSE: "further looks during the fault"}
-_DENSE_RATE = 150.0  # extra requests per second at most: with the steady 50, one every 5 ms
-_DENSE_LOAD = 0.5  # of them in flight on average, at most: the test must not overload a slow website
+_TITLES = {LOOKS: "looks at pages", WRITES: "writes"}
+_MOST_LOOKS = 300.0  # per second: each has a new connection, whose port is taken for a minute, and there are 28,000
+_MOST_WRITES = 100.0  # per second: each is read back and removed one by one
 _IN_EFFECT = 100  # requests during a fault that a verdict needs
 _ENTRANCE_RATE = 10.0  # requests per second at each ingress address
 # Seconds that a slow request takes to send. At the usual rate about 25 are in flight, so every pod has one when it
@@ -43,21 +41,6 @@ class Visitors(Traffic):
 
     system: GenericSystem | None = None
     kept: Written | None = None
-    looking: HttpProbe | None = None  # None for write traffic
-
-    def thicken(self, within: float) -> None:
-        """See Traffic: adds as many requests as the website's latency allows."""
-        if self.system is None or self.looking is None:
-            return
-        took = median(one.seconds for one in self.run.attempts(self.leading) if one.ok) - self.looking.sending_s
-        rate = min(self.system.pace(_DENSE_RATE), _DENSE_LOAD / max(took, _DENSE_LOAD / _DENSE_RATE))
-        probe = replace(self.looking, name=DENSE, rate=rate, sending_s=0.0)
-        # Uneven spacing: with exactly three between any two steady requests, round robin over two pods would send
-        # every steady one to the same pod, and their error rate would be twice the true one, or zero.
-        plan = ProbePlan([probe], LONGEST_S, uneven=True)
-        self.others.append(run := self.system.observer.start(plan, self.run.node))
-        with contextlib.suppress(Unknown):  # failures are left to the verdict
-            run.wait_confirmed(1, DENSE, within)
 
     def listed(self) -> Iterable[StoredRow] | None:
         """The acknowledged writes, as the website shows them."""
@@ -77,7 +60,7 @@ class Visitors(Traffic):
             for name, address in entrances.items()
         ]
         if probes:
-            self.others.append(self.system.observer.start(ProbePlan(probes, LONGEST_S)))
+            self.others.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
 
 
 def open_page(way: Way, site: Web) -> Answer:
@@ -136,9 +119,13 @@ def _write(system: GenericSystem, rate: float) -> Visitors:
 
 
 def _start(system: GenericSystem, probe: ProbeSpec, kept: Written | None = None) -> Visitors:
-    run, ledger = system.observer.start(ProbePlan([probe], LONGEST_S)), kept.ledger if kept else ""
+    run, ledger = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True)), kept.ledger if kept else ""
     made = Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
-    return replace(made, looking=probe, needed_in_effect=_IN_EFFECT) if isinstance(probe, HttpProbe) else made
+    return (
+        replace(made, most=_MOST_WRITES)
+        if kept
+        else replace(made, most=_MOST_LOOKS, dense=True, needed_in_effect=_IN_EFFECT)
+    )
 
 
 # Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in

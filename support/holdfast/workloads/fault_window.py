@@ -37,11 +37,13 @@ class FaultWindow:
     seconds: float
     blind: float  # seconds of it that lay in pauses long enough to hide an outage
     needed: int
+    throttled: Sequence[str] = ()  # what a rate limit has done, with its remedy
 
     def demand_enough(self) -> None:
         """Raises Unknown unless these requests would have met an outage."""
         when = f"in the {self.seconds:.1f} s in which the fault was in effect"
         remedy = "run it again on a host that is less busy, with a lower HOLDFAST_PATIENCE if that is set"
+        remedy = next(iter(self.throttled), remedy)
         if self.requests < self.needed:
             raise Unknown(f"only {self.requests} of {self.needed} requests were made {when}: {remedy}")
         if self.blind > _MOST_BLIND * self.seconds:
@@ -62,7 +64,7 @@ def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: fl
         ("longest pause between two", f"{max(pauses) * 1000:.0f} ms"),
     ]
     attach_table("While the fault was in effect", ["figure", "value"], rows)
-    return FaultWindow(len(starts), until - since, blind, traffic.needed_in_effect)
+    return FaultWindow(len(starts), until - since, blind, traffic.needed_in_effect, traffic.rate_limit())
 
 
 def await_end(world: World) -> float:
@@ -96,7 +98,7 @@ def roll_back(world: World) -> float:
     begun = world.traffic.run.mark("rollback")
     for injection in releases:
         if not rollout.is_stuck(world):  # if it is stuck, the old pods are still there
-            world.traffic.thicken(world.suite.limits.warm_up)
+            world.traffic.thicken()
         injector(world).end(injection)
         await_end(world)
     return begun

@@ -93,7 +93,7 @@ def begin_to_count(world: World) -> None:
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
-        traffic.thicken(world.suite.limits.warm_up)
+        traffic.thicken()
         world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release, by_fault=True))
 
 

@@ -83,7 +83,7 @@ def test_a_second_failure_is_counted_from_itself() -> None:
 
 def test_enough_customers_must_be_served_after_the_moment_that_counts(monkeypatch: pytest.MonkeyPatch) -> None:
     awaited: list[float] = []
-    monkeypatch.setattr(Traffic, "settle", lambda _, since, within: awaited.append(since))
+    monkeypatch.setattr(Traffic, "settle", lambda _, since, within, spent: awaited.append(since))
     seen_by(failover(attempts(SALES, 35.0))).judge(30, Moment(FAULT + 10, FAULT + 10.5))
     assert awaited == [FAULT + 10.5]
 

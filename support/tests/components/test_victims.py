@@ -15,7 +15,7 @@ from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.victim import Victim
 
 VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
-FOR_SOME_TIME = re.compile(r" for \d+ \w+$")
+FOR_SOME_TIME = re.compile(r" for (up to )?\d+ \w+$")
 OWN_SENTENCE = re.compile(r" answers \d+ \w+ late for |^the application gets ")  # sentences of their own
 NO_WORLD: Any = None  # nobody may touch it
 

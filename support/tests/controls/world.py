@@ -70,7 +70,7 @@ class ControlWorld:
     """Stands in for holdfast.scenario.world.World."""
 
     def __init__(self) -> None:
-        self.things = ControlThings()
+        self.things, self.ending = ControlThings(), False
         self.installation = cast(Any, MagicMock(name="installation"))
         self.installation.__class__ = JewelryShop
         self.installation.profile, self.installation.own = SHOP, Own(**SHOP.own)

@@ -168,6 +168,7 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     world: Any = world_of(shop())
     world.eventually, world.suite.limits = partial(eventually, clock=clock), Limits()
     world.installation.clients, world.installation.profile.allow = list, fake(data_loss="for tests")
+    world.find_traffic = lambda: None
     world.installation.database = fake(
         labelled=True,
         leadership=lambda _: leaders.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),

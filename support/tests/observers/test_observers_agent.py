@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from types import SimpleNamespace
 from typing import Any
+from unittest.mock import AsyncMock
 
 import psycopg
 import pytest
@@ -15,6 +18,7 @@ from holdfast.observer.agent.probes import Probe, probe_from
 from holdfast.observer.agent.result import Result
 from holdfast.observer.agent.sql import Account, Connection, Late
 from holdfast.observer.plan import HttpProbe, Sign, StoreProbe, WriteProbe
+from holdfast.stores.postgres import probe as postgres_probe
 from holdfast.stores.postgres.writer import DirectProbe
 from holdfast_examples.jewelry_shop.binding.customers import read_probe
 from support.tests.fakes.observers_fakes import NOBODY, Talk, cut, http, played, silent
@@ -236,8 +240,8 @@ class FakeConnection:
         self.closed = True
 
 
-def direct(*, kept: bool = False) -> Probe:
-    return probe_from(DirectProbe("direct", 20, "db", "probe", "secret", "shop", "r7", kept=kept).spec())
+def direct() -> Probe:
+    return probe_from(DirectProbe("direct", 20, "db", "probe", "secret", "shop", "r7").spec())
 
 
 def opening(monkeypatch: pytest.MonkeyPatch, *connections: FakeConnection | Exception) -> None:
@@ -279,18 +283,36 @@ def test_a_direct_write_without_connection_was_surely_not_made(
     assert asyncio.run(direct().attempt(0)).outcome == "fail"
 
 
-def test_a_kept_connection_is_replaced_only_when_it_breaks(monkeypatch: pytest.MonkeyPatch) -> None:
-    first, second = FakeConnection("db-0"), FakeConnection("db-1")
-    opening(monkeypatch, first, second)
-    probe = direct(kept=True)
+def test_extra_writes_use_the_newest_connection_until_it_breaks_or_is_old(monkeypatch: pytest.MonkeyPatch) -> None:
+    made = [FakeConnection(f"db-{number}") for number in range(4)]
+    opening(monkeypatch, *made)
+    monkeypatch.setattr(postgres_probe, "time", clock := SimpleNamespace(monotonic=lambda: 0.0))
+    monkeypatch.setattr(postgres_probe.DirectProbe, "_unreachable", AsyncMock(return_value=""))
+    probe = direct()
 
     async def story() -> list[str]:
-        members = [(await probe.attempt(seq)).answered_by for seq in range(2)]
-        first.answer = Late("no answer")
-        return [*members, (await probe.attempt(2)).outcome, (await probe.attempt(3)).answered_by]
+        seen = [(await probe.extra(seq)).answered_by for seq in range(2)]
+        clock.monotonic = lambda: 0.1
+        seen += [(await probe.attempt(2)).answered_by, (await probe.extra(3)).answered_by]
+        made[1].answer = Late("no answer")
+        seen += [(await probe.extra(4)).outcome]
+        clock.monotonic = lambda: 0.7
+        return [*seen, (await probe.extra(5)).answered_by]
 
-    assert asyncio.run(story()) == ["db-0", "db-0", "info", "db-1"]
-    assert first.closed
+    assert asyncio.run(story()) == ["db-0", "db-0", "db-1", "db-1", "info", "db-2"]
+    assert [one.closed for one in made[:3]] == [True, True, False]
+
+
+def test_a_database_that_is_slow_to_accept_gets_no_flood_of_connections() -> None:
+    async def story(port: int) -> Counter[str]:
+        probe, tasks = probe_from(DirectProbe("direct", 20, "127.0.0.1", "u", "p", port=port).spec()), []
+        for seq in range(20):
+            tasks.append(asyncio.create_task(probe.extra(seq)))
+            await asyncio.sleep(0.005)
+        return Counter(one.outcome for one in await asyncio.gather(*tasks))
+
+    outcomes = played(story, silent)
+    assert 1 <= outcomes["fail"] <= 4 < outcomes["unsent"]
 
 
 def test_a_database_that_accepts_and_says_nothing_is_given_up_in_time() -> None:

@@ -196,3 +196,19 @@ def test_time_is_unwatched_where_neighbours_are_further_apart_than_half_a_slot_o
     held = [at if at < 5 else max(at, 5.25) for at in even]
     assert unwatched(starts(*held), 1 / 50).too_much
     assert unwatched(starts(1.0), 1 / 50).too_much  # one attempt covers nothing
+
+
+def test_the_time_to_connect_does_not_widen_the_bounds() -> None:
+    slow = [replace(one, start=one.start - 0.15) for one in steady(100, 0, 30, (10, 14))]
+    told = [replace(one, sent=one.start + 0.15) if one.start > 11 else one for one in slow]
+    wide, narrow = downtime(slow, 9.0), downtime(told, 9.0)
+    assert wide.lower < narrow.lower <= 4 <= narrow.upper
+    assert narrow.lower == pytest.approx(3.98)
+
+
+def test_extra_attempts_narrow_an_outage_and_a_stray_one_does_not_lengthen_it() -> None:
+    made = [replace(one, extra="dense") if one.seq % 10 else one for one in steady(100, 0, 30, (10.03, 14.05))]
+    stray = [replace(one, outcome="fail") if one.seq == 1705 else one for one in made]
+    assert downtime(stray, 9.0).lower == downtime(made, 9.0).lower == pytest.approx(4.0, abs=0.011)
+    again = [replace(one, outcome="fail") if one.seq == 1700 else one for one in made]
+    assert downtime(again, 9.0).lower > 6.9, "a steady one does: success has not held"

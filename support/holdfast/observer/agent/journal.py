@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 import threading
+import time
 from pathlib import Path
 from queue import SimpleQueue
 from typing import Any
 
 _PIECE = 1024 * 1024  # bytes of lines in one answer; the suite asks again for the rest
+_BATCH_S = 0.02  # a thread that wakes for each line takes the interpreter from the attempts
 _TIME_DIGITS = 6  # microseconds
 
 
@@ -37,7 +39,9 @@ class Journal:
         with self._file:
             while (line := self._lines.get()) is not None:
                 self._file.write(line)
-                self._file.flush()
+                if self._lines.empty():
+                    self._file.flush()
+                    time.sleep(_BATCH_S)
 
 
 def read_lines(path: Path, start: int) -> bytes:

@@ -10,7 +10,7 @@ import asyncio
 import json
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Any
 
 from .probes import Probe, probe_from
@@ -48,11 +48,17 @@ class ProbeProcess:
         return self._same.intent(seq)
 
     async def attempt(self, seq: int) -> Result:
+        return await self._ask(seq, "attempt")
+
+    async def extra(self, seq: int) -> Result:
+        return await self._ask(seq, "extra")
+
+    async def _ask(self, seq: int, kind: str) -> Result:
         if self._reading is None or self._reading.done():
             return Result("fail", f"the process of {self.name} has ended: nothing sent")
         answer: asyncio.Future[Result] = asyncio.get_running_loop().create_future()
         self._waiting[seq] = answer
-        self._tell(str(seq))
+        self._tell(f"{seq} {kind}")
         return await answer
 
     def close(self) -> None:
@@ -82,7 +88,7 @@ def probe_or_subprocess(spec: Mapping[str, Any]) -> Probe:
 
 
 async def _serve() -> None:
-    """The subprocess: reads a spec, then one sequence number per line, until stdin closes."""
+    """The subprocess: reads a spec, then the number and kind of one attempt per line, until stdin closes."""
     asked = asyncio.StreamReader(limit=_LONGEST_LINE)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(asked), sys.stdin)
     probe = probe_from(json.loads(await asked.readline()))
@@ -90,15 +96,16 @@ async def _serve() -> None:
     sys.stdout.flush()
     under_way: set[asyncio.Task[None]] = set()
     async for line in asked:
-        task = asyncio.create_task(_answer(probe, int(line)))
+        seq, kind = line.split()
+        task = asyncio.create_task(_answer(probe.extra if kind == b"extra" else probe.attempt, int(seq)))
         under_way.add(task)
         task.add_done_callback(under_way.discard)
 
 
-async def _answer(probe: Probe, seq: int) -> None:
+async def _answer(attempt: Callable[[int], Awaitable[Result]], seq: int) -> None:
     start = time.monotonic()  # a lateness of this process is one of the observer, too
     try:
-        result = await probe.attempt(seq)
+        result = await attempt(seq)
     except Exception as error:  # a defect of ours must show in the verdict, not vanish in a task
         result = Result("info", f"defect of the observer: {type(error).__name__}: {error}")
     sys.stdout.write(json.dumps({"seq": seq, **result.line(), "start": start}) + "\n")

@@ -15,6 +15,7 @@ from types import ModuleType
 from typing import Any, Protocol
 
 from .ledger_ids import Note, note
+from .names import RecentNames
 from .result import Result
 from .web import Line, Reply, exchange
 
@@ -39,6 +40,9 @@ class Probe(Protocol):
     async def attempt(self, seq: int) -> Result:
         """One attempt; raises only for defects of the agent itself."""
 
+    async def extra(self, seq: int) -> Result:
+        """The same between the steady attempts, in the cheapest way that tells as much."""
+
     def close(self) -> None:
         """Lets go of what was kept between attempts."""
 
@@ -48,6 +52,7 @@ class _Base:
         self.name = str(spec["name"])
         self.rate = float(spec["rate"])
         self.within = float(spec.get("within") or within)
+        self.names = RecentNames()
         if not 0 < self.rate <= _HIGHEST_RATE or self.rate * self.within > _MOST_IN_FLIGHT:
             raise ValueError(f"{self.name}: {self.rate:g} per second for {self.within:g} s each is more than allowed")
 
@@ -57,6 +62,12 @@ class _Base:
     def intent(self, seq: int) -> Mapping[str, Any]:
         del seq  # only probes that write have something to announce
         return {}
+
+    async def attempt(self, seq: int) -> Result:
+        raise NotImplementedError
+
+    async def extra(self, seq: int) -> Result:
+        return await self.attempt(seq)
 
     def close(self) -> None:
         return None
@@ -81,6 +92,12 @@ class HttpProbe(_Base):
             self._headers |= {"content-type": "application/json"}
 
     async def attempt(self, seq: int) -> Result:
+        return await self._ask(seq, self._sending_s, str)
+
+    async def extra(self, seq: int) -> Result:
+        return await self._ask(seq, 0.0, self.names.address)
+
+    async def _ask(self, seq: int, sending_s: float, address: Callable[[str], str]) -> Result:
         url = self._urls[seq % len(self._urls)]
         asked = f"{self.name}-{seq:08d}"
         headers = self._headers | {"x-request-id": asked}
@@ -90,9 +107,10 @@ class HttpProbe(_Base):
             headers,
             self._body,
             self.within,
-            sending_s=self._sending_s,
+            sending_s=sending_s,
             tls=self._tls,
             kept=self._kept,
+            address=address,
         )
         instance = reply.headers.get("x-served-by", "")
         if reply.status not in self._statuses:

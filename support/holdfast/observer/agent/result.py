@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 # ok: acknowledged. fail: certainly not applied. info: indeterminate. uncopied: applied but not replicated.
-Outcome = Literal["ok", "fail", "info", "uncopied"]
+# unsent: an extra attempt that was left out, to spare the target.
+Outcome = Literal["ok", "fail", "info", "uncopied", "unsent"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,6 +23,7 @@ class Result:
     instance: str = ""  # application instance that answered
     facts: Mapping[str, str] = field(default_factory=dict)  # what was confirmed, to be compared with what is stored
     start: float = 0.0  # when it really began, if that was not told before
+    sent: float = 0.0  # when the statement went out, where connecting came first and had succeeded
 
     def line(self) -> dict[str, Any]:
         """The non-empty fields, for one JSON line."""
@@ -33,6 +35,7 @@ class Result:
             "timeline": self.timeline,
             "instance": self.instance,
             "start": self.start,
+            "sent": self.sent,
             "facts": dict(self.facts),
         }
         return {name: value for name, value in told.items() if value}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import random
 import re
 import time
@@ -11,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from .journal import Journal, has_ended, read_lines
+from .pace import Pace
 from .probe_process import probe_or_subprocess
 from .probes import Probe
 from .result import Result
@@ -18,8 +20,11 @@ from .result import Result
 _NAME = re.compile(r"^[a-z0-9-]{1,60}$")  # of runs, ledgers and probes: part of file names and of stored notes
 _LONGEST_RUN_S = 1800.0  # seconds; a forgotten run must not load the system for a night
 _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
+_KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
 _UNEVEN = 0.75  # of an even pause, by which an uneven one is longer or shorter at most
+_IDLE_S = 0.05  # seconds between two looks whether extra attempts are due
+_TOO_MANY = 429
 _LAST_LINES_S = 1.0  # seconds for the last lines to reach the disk when the agent is told to end
 
 
@@ -39,7 +44,10 @@ class Run:
         self._probes: Sequence[Probe] = [probe_or_subprocess(spec) for spec in plan["probes"]]
         self._seconds = float(plan["deadline_s"])
         self._spread = _UNEVEN if plan.get("uneven") else 0.0
+        self._yields = bool(plan.get("yields"))
         _check(self._probes, self._seconds)
+        self._pace = Pace(sum(probe.rate for probe in self._probes))
+        self._numbers = {probe.name: itertools.count() for probe in self._probes}
         self._stop = asyncio.Event()
         self._attempts: set[asyncio.Task[None]] = set()
 
@@ -49,6 +57,10 @@ class Run:
         if self.running:
             self._journal.write("mark", name=name, at=at)
         return at
+
+    def allow(self, most: float, *, dense: bool) -> None:
+        """See Pace.allow."""
+        self._pace.allow(most, now(), dense=dense)
 
     def stop(self) -> None:
         """No further attempts; those under way end by themselves."""
@@ -75,13 +87,12 @@ class Run:
             self._end(f"a probe could not be prepared: {error}")
             return
         begin = now()
-        rates = {probe.name: probe.rate for probe in self._probes}
-        self._journal.write("begin", at=begin, deadline=begin + self._seconds, rates=rates)
+        self._journal.write("begin", at=begin, deadline=begin + self._seconds, rates=self._rates())
         spacing = [1 / probe.rate / len(self._probes) * place for place, probe in enumerate(self._probes)]
-        pacers = [self._pace(probe, begin + first) for probe, first in zip(self._probes, spacing, strict=True)]
+        pacers = [self._steady(probe, begin + first) for probe, first in zip(self._probes, spacing, strict=True)]
         stopper = asyncio.get_running_loop().call_later(self._seconds, self._stop.set)
         try:
-            await asyncio.gather(*pacers)
+            await asyncio.gather(*pacers, *map(self._extra, self._probes))
             if self._attempts:
                 await asyncio.wait(self._attempts, timeout=max(probe.within for probe in self._probes) + _GRACE_S)
             self._end("over")
@@ -94,30 +105,65 @@ class Run:
             self._journal.write("end", at=now(), reason=reason)
             self.abandon(0.0)
 
-    async def _pace(self, probe: Probe, begin: float) -> None:
-        """Starts attempt n at begin + n / rate, or unevenly about then, whatever the attempts before it are doing."""
-        seq, drift = 0, 0.0
-        while not self._stop.is_set():
-            planned = begin + (seq + drift) / probe.rate
-            pause = planned - now()
-            if pause > 0:
-                await asyncio.sleep(pause)
-                if self._stop.is_set():
-                    return
-            task = asyncio.create_task(self._attempt(probe, seq, planned))
-            self._attempts.add(task)
-            task.add_done_callback(self._attempts.discard)
-            seq, drift = seq + 1, drift + random.uniform(-self._spread, self._spread)  # noqa: S311
+    def _rates(self) -> dict[str, float]:
+        return {probe.name: probe.rate * self._pace.steady for probe in self._probes}
 
-    async def _attempt(self, probe: Probe, seq: int, planned: float) -> None:
+    async def _steady(self, probe: Probe, planned: float) -> None:
+        """Starts attempts at the probe's rate, or unevenly about it, whatever the attempts before are doing."""
+        while await self._goes_on_at(planned):
+            self._begin(probe, planned, extra=False)
+            planned += _pause(probe.rate * self._pace.steady, self._spread)
+
+    async def _extra(self, probe: Probe) -> None:
+        """Starts attempts between the steady ones; one that is overdue, or one too many in flight, is left out.
+
+        They are uneven: with exactly three between any two steady requests, round robin over two pods would send every
+        steady one to the same pod, and their error rate would be twice the true one, or zero.
+        """
+        planned, last, under_way = now(), now(), set[asyncio.Task[None]]()
+        while await self._goes_on_at(planned):
+            await asyncio.sleep(0)  # it may be overdue all the time, and must let the attempts run
+            rate = probe.rate * self._pace.extra
+            if rate and self._pace.has_room(probe.name, probe.rate, len(under_way), planned - last):
+                last = planned
+                under_way.add(task := self._begin(probe, planned, extra=True))
+                task.add_done_callback(under_way.discard)
+            planned = max(now(), planned + (_pause(rate, _UNEVEN) if rate else _IDLE_S))
+
+    async def _goes_on_at(self, moment: float) -> bool:
+        """Waits for that moment; False when the run is stopped first."""
+        while (pause := moment - now()) > 0 and not self._stop.is_set():
+            await asyncio.sleep(min(pause, _IDLE_S))
+        return not self._stop.is_set()
+
+    def _begin(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[None]:
+        task = asyncio.create_task(self._attempt(probe, next(self._numbers[probe.name]), planned, extra=extra))
+        self._attempts.add(task)
+        task.add_done_callback(self._attempts.discard)
+        return task
+
+    async def _attempt(self, probe: Probe, seq: int, planned: float, *, extra: bool) -> None:
         which = {"probe": probe.name, "seq": seq}
-        self._journal.write("intent", **which, planned=planned, start=now(), **probe.intent(seq))
+        kind = {"extra": "dense" if self._pace.dense else "hurried"} if extra else {}
+        self._journal.write("intent", **which, planned=planned, start=now(), **kind, **probe.intent(seq))
         try:
-            result = await probe.attempt(seq)
+            result = await (probe.extra if extra else probe.attempt)(seq)
         except Exception as error:  # a defect of ours must show in the verdict, not vanish in a task
             result = Result("info", f"defect of the observer: {type(error).__name__}: {error}")
-        if self.running:
-            self._journal.write("outcome", **which, end=now(), **result.line())
+        if not self.running:
+            return
+        if result.outcome == "unsent":
+            self._journal.write("unsent", **which)
+            return
+        if self._yields and result.status == _TOO_MANY:
+            self._pace.throttled(planned, now())
+            self._journal.write("throttled", **which, rates=self._rates())
+            return
+        self._journal.write("outcome", **which, end=now(), **result.line())
+        if result.outcome == "ok":
+            self._pace.served((probe.name, extra), planned, now())
+        else:
+            self._pace.failed(planned, now())
 
 
 class Runs:
@@ -196,9 +242,10 @@ class Runs:
         return self._folder / f"{name}.ndjson"
 
     def _forget_old(self) -> None:
-        for path in self._folder.glob("*.ndjson"):
-            run = self._live.get(path.stem)
-            if (run is None or not run.running) and time.time() - path.stat().st_mtime > _KEPT_RUNS_S:
+        room = _KEPT_BYTES
+        for path in sorted(self._folder.glob("*.ndjson"), key=lambda one: -one.stat().st_mtime):
+            run, room = self._live.get(path.stem), room - path.stat().st_size
+            if (run is None or not run.running) and (room < 0 or time.time() - path.stat().st_mtime > _KEPT_RUNS_S):
                 path.unlink()
                 self._live.pop(path.stem, None)
 
@@ -209,3 +256,7 @@ def _check(probes: Sequence[Probe], seconds: float) -> None:
         raise ValueError(f"the probes need names of their own in small letters, digits and hyphens: {names}")
     if not 0 < seconds <= _LONGEST_RUN_S:
         raise ValueError(f"a run may last {_LONGEST_RUN_S:g} s, not {seconds:g} s")
+
+
+def _pause(rate: float, spread: float) -> float:
+    return (1 + random.uniform(-spread, spread)) / rate  # noqa: S311

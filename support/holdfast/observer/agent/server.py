@@ -20,7 +20,7 @@ Served = tuple[int, str, bytes]
 
 
 class Server:
-    """Answers GET /clock, POST /ask, POST /runs, POST /runs/{id}/mark, POST /runs/{id}/stop, GET /runs/{id}/lines.
+    """Answers GET /clock, POST /ask, POST /runs, POST /runs/{id}/mark, /pace and /stop, GET /runs/{id}/lines.
 
     POST /stop ends all runs of a run of the suite that has died, and removes what they have left.
     """
@@ -86,6 +86,10 @@ class Server:
     def _of_run(self, method: str, name: str, what: str, query: str, body: bytes) -> Served:
         if (method, what) == ("POST", "mark"):
             return _told(200, {"at": self._runs.get(name).mark(str(_object(body)["name"]))})
+        if (method, what) == ("POST", "pace"):
+            asked = _object(body)
+            self._runs.get(name).allow(float(asked["most"]), dense=bool(asked["dense"]))
+            return _told(200, {"now": now()})
         if (method, what) == ("POST", "stop"):
             self._runs.get(name).stop()
             return _told(200, {"now": now()})

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
@@ -51,10 +51,12 @@ async def exchange(
     sending_s: float = 0.0,
     tls: Tls | None = None,
     kept: deque[Line] | None = None,
+    address: Callable[[str], str] = str,
 ) -> Reply:
     """One request, within `within` seconds in all. Network and protocol errors are returned, not raised.
 
     `sending_s` delays the request's last byte, as a slow client would. `kept` is a pool of keep-alive connections.
+    `address` says where to connect for a host name.
     """
     loop = asyncio.get_running_loop()
     end = loop.time() + within
@@ -67,7 +69,9 @@ async def exchange(
         secure = {"ssl": calling(tls or {}), "server_hostname": name}
     try:
         async with asyncio.timeout(min(connect_within, within)):
-            reader, writer = _idle(kept) or await asyncio.open_connection(host, port, limit=LONGEST_HEAD, **secure)
+            reader, writer = _idle(kept) or await asyncio.open_connection(
+                address(host), port, limit=LONGEST_HEAD, **secure
+            )
     except (OSError, TimeoutError) as error:
         return Reply(0, sent=False, error=f"not connected: {_said(error)}")
     path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")

@@ -59,4 +59,4 @@ spec:
             - {name: lines, mountPath: /var/lib/observer}
       volumes:
         - {name: agent, configMap: {name: observer-agent}}
-        - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # five minutes of 60 attempts per second take 6 MB
+        - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # a minute of 300 attempts per second takes 6 MB

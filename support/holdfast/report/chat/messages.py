@@ -6,8 +6,8 @@ import html
 import re
 from collections.abc import Sequence
 
-from holdfast.report.first_page import headline, issues, length_of, promise_of
-from holdfast.report.outages import Failure
+from holdfast.report.first_page import headline, issues, promise_of
+from holdfast.report.outages import Failure, length_of
 from holdfast.report.summary import inert
 from holdfast.report.verdict import Verdict
 

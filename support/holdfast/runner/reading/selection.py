@@ -20,6 +20,7 @@ from holdfast.base.releases import moved_feature
 from holdfast.report.labels import name_of
 from holdfast.runner import workspace
 from holdfast.runner.reading import mistakes
+from holdfast.runner.shared_faults import renamed
 from holdfast.runner.tags import refuse_unknown_tags, spelt_out, words_of_selection
 
 
@@ -38,7 +39,9 @@ def settings_of(arguments: Sequence[str]) -> Any:
     """behave's settings with these arguments, as it will have them in the workspace. Raises Refusal."""
     try:
         with contextlib.chdir(workspace_dir()):
-            return spelt_out(Configuration([*arguments]))
+            config = spelt_out(Configuration([*arguments]))
+            choose_as_reported(config, ())
+            return config
     except TagExpressionError as error:
         sentence = f"--tags cannot be read: {str(error).splitlines()[0]}."
         raise Refusal(sentence, 'Write "@a and @b", "@a or not @b".', ExitCode.USAGE) from error
@@ -77,9 +80,9 @@ def _features_at(config: Any) -> list[tuple[Path, Any]]:
 
 
 def choose_as_reported(config: Any, features: Iterable[Any]) -> None:
-    """Lets --name choose scenarios also by the names that results have, such as "Rows (2)" for a row of an outline."""
+    """Lets --name choose scenarios also by the names that results have, such as "Rows (2)", and by earlier names."""
     if config.name:
-        config.name_re = config.build_name_re([*config.name, *_shown_as(config.name, features)])
+        config.name_re = config.build_name_re([*config.name, *_shown_as(config.name, features), *renamed(config.name)])
 
 
 def locations(config: Any, say: Callable[[str], object]) -> list[Any]:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, cast
 
-from holdfast.base.waiting import Deadline, Unknown
+from hamcrest import not_
+
+from holdfast.base.matchers import Final
+from holdfast.base.waiting import Broken, Deadline, Unknown, eventually, steadily
 from holdfast.clients.sql import Account, QuestionFailed, Row, SqlClient
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
@@ -32,6 +36,7 @@ from holdfast.stores.store import LOOK_S, Leadership, Store
 
 SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')  # postmaster first: it starts no further child
 _HISTORY = 3  # changes of the primary that a diagnosis lists
+_RENEWAL_S = 0.05  # seconds between two looks at the lease
 _SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = %s"
 _ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
 
@@ -152,7 +157,10 @@ class Postgres(Store):
         if view.leader is None or view.leader.follows is None:
             return [*asynchrony_in(view), *view.unsafe_durability]
         replicas = [member.pod for member in view.members if member.follows]
-        return self._losses(view.leader.pod, replicas, asynchrony_in(view))
+        by_setting = view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
+        return self._losses(
+            view.leader.pod, replicas, [Final(one) if by_setting else one for one in asynchrony_in(view)]
+        )
 
     def demand_access(self) -> None:
         """AccessDenied: if a member keeps the suite out."""
@@ -221,6 +229,15 @@ class Postgres(Store):
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
         return self.manager.handover(leader, candidate, awaited=awaited)
+
+    def await_worst_moment(self) -> None:
+        """Just after the primary has renewed its lease, where the manager tells when it does."""
+        renewal: Callable[[], str] = getattr(self.manager, "renewal", str) if self.entry.failover else str
+        if last := renewal():
+            loop_wait = self.manager.timing(self.settings(), self.system.clients()).loop_wait
+            with contextlib.suppress(Broken):  # the takeover is measured all the same
+                reason = "The primary must renew its lease"
+                eventually(lambda _: renewal(), not_(last), loop_wait + _ASK_S, reason, pause=steadily(_RENEWAL_S))
 
     def data_folders(self, pod: Pod) -> list[str]:
         """The data directory, and the write-ahead log in it."""
@@ -321,7 +338,7 @@ class Postgres(Store):
                 settings.append(durability.revealed(one, self.sql, pod.ip, map(sql_in, databases)) if hidden else one)
         # Replicas repeat the settings of roles and databases.
         risks = dict.fromkeys(risk for one in settings if (risk := one.risk(replicated=replicated)))
-        found = [*known, *risks, *durability.unlogged(sql_in, leader.ip, databases)]
+        found = [*known, *map(Final, (*risks, *durability.unlogged(sql_in, leader.ip, databases)))]
         if not found and any(one.value is None for one in settings):
             seen = f"a synchronous_commit that is set for {self._reader.user} or its database hides the server's"
             remedy = (

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class Manager(Protocol):
-    """Each answer is asked anew."""
+    """Each answer is asked anew. It may also have `renewal()`, a text that changes when the lease is renewed."""
 
     repoints_replicas: bool  # whether it points replicas at a new primary; else they find it by reconnecting
 

@@ -2,23 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from holdfast.clients.sql import place_of
-from holdfast.observer.observer import Observer
 from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic import DENSE, DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
+from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import postgres_of
 
 _RATE = 10.0  # writes per second: new connections, each costs the primary a process
 # Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
 _BESIDE_RATE = 5.0
-# On one kept connection. With asynchronous commits a crash takes up to the last 200 ms, which ten a second often miss.
-_DENSE_RATE = 100.0
-_DENSE_FIRST = 50  # confirmed before the crash
 
 
 _PROBE = f"{__package__}.probe"
@@ -27,7 +22,7 @@ _LEFT_S = 3.0  # seconds to remove leftovers: the janitor, which requests it, wa
 
 @dataclass(frozen=True, slots=True)
 class DirectProbe:
-    """Writes rows into a table of the suite's own, on a new connection each time or on one that is kept."""
+    """Writes rows into a table of the suite's own, the steady ones on a new connection each time."""
 
     name: str
     rate: float
@@ -37,7 +32,6 @@ class DirectProbe:
     database: str = ""
     ledger: str = ""
     table: str = "holdfast.ledger"
-    kept: bool = False
     port: int = 5432
     connect_s: float = 1.0  # seconds until connected
     statement_s: float = 2.0  # seconds until confirmed
@@ -50,23 +44,6 @@ class DirectProbe:
         """The agent's form of one statement in the same place, under the same account."""
         where = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database")}
         return {"kind": "sql", **where, "statement": statement, "within": _LEFT_S}
-
-
-@dataclass(slots=True)
-class Writes(Traffic):
-    """The suite's own writer, and a fast one beside it in the moment of a crash."""
-
-    observer: Observer = field(kw_only=True)
-    probe: DirectProbe = field(kw_only=True)
-
-    def thicken(self, within: float) -> None:
-        fast = replace(self.probe, name=DENSE, rate=_DENSE_RATE, kept=True)
-        self.others.append(run := self.observer.start(ProbePlan([fast], LONGEST_S), self.run.node))
-        run.wait_confirmed(_DENSE_FIRST, DENSE, within)
-
-    @property
-    def writers(self) -> Sequence[str]:
-        return (DIRECT, MINORITY, DENSE)
 
 
 def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
@@ -85,10 +62,10 @@ def write(system: Installation) -> Traffic:
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     database.own_table.make(ledger)
-    probe = direct_probe(system, DIRECT, database.leader_address, ledger, _RATE)
+    probe = direct_probe(system, DIRECT, database.leader_address, ledger, system.capped(_RATE))
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
-    return Writes(run, ledger, DIRECT, who="programs", members=database, observer=system.observer, probe=probe)
+    return Writers(run, ledger, DIRECT, members=database)
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:

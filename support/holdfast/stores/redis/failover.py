@@ -85,8 +85,8 @@ class MasterFailover(Failover):
         return [*found, ("plain writes away", str(self.plain_writes()))] if self.traffic.leading == COPIED else found
 
     def plain_writes(self, since: Moment | None = None) -> Downtime:
-        """How long no master accepted a SET, whether or not a replica had it; ends the writers."""
-        journal, until = self.traffic.stop(), self.traffic.settled_until
+        """How long no master accepted a SET, whether or not a replica had it."""
+        journal, until = self.traffic.observed(), self.traffic.settled_until
         attempts = [
             self.traffic.noticed(one)
             for one in journal.attempts(self.traffic.leading)
@@ -197,7 +197,7 @@ def _doubts(seen: RefusedWrites) -> list[str]:
     refused = [one for one in seen.tried if one.outcome == "fail" and _REFUSED in one.error]
     if len(refused) < _NEEDED:
         raise Unknown(f"only {len(refused)} writes were refused for want of a replica: {seen}")
-    others = [one for one in seen.tried if one not in refused]
+    others = [one for one in seen.tried if one.outcome != "fail" or _REFUSED not in one.error]
     if others:
         raise Unknown(f"{len(others)} writes ended otherwise: {others[0].outcome} {others[0].error}")
     return []

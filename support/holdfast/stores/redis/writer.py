@@ -11,16 +11,16 @@ from holdfast.observer.ledger import LedgerVerdict, StoredRow, compare, row_of_n
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic import CACHE, LONGEST_S, Traffic, new_ledger
+from holdfast.scenario.traffic import CACHE, LONGEST_S, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.redis.cluster import Redis, redis_of
 
 _PROBE = f"{__package__}.probe"
-_RATE = 20.0  # writes per second: an interruption is known to a twentieth of a second
+_RATE = 20.0  # steady writes per second
 _KEYS_AT_ONCE = 500  # keys read with one command
 
 
-class CacheWriters(Traffic):
+class CacheWriters(Writers):
     """Writers whose verdicts wait for a replica, which a program that sends a plain SET does not."""
 
     def noticed(self, attempt: Attempt) -> Attempt:
@@ -39,12 +39,13 @@ def write_copied(system: Installation) -> Traffic:
     if not sentinels:
         raise Unknown("no Sentinel of the cache is ready to name the master")
     settings = {"watchers": sentinels, "master": redis.sentinel.master, "password": redis.password}
-    probe = StoreProbe(_PROBE, CACHE, _RATE, ledger, {**settings, "watcher_password": redis.sentinels.password})
+    probe = StoreProbe(
+        _PROBE, CACHE, system.capped(_RATE), ledger, {**settings, "watcher_password": redis.sentinels.password}
+    )
     return CacheWriters(
         system.observer.start(ProbePlan([probe], LONGEST_S)),
         ledger,
         CACHE,
-        who="programs",
         members=redis,
     )
 

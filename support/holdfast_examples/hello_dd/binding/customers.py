@@ -31,6 +31,7 @@ _ORDERS = """
 SELECT customer_id AS note, order_id AS id, total, product_id AS item, quantity
 FROM orders.orders JOIN orders.order_items USING (order_id) WHERE status = 'CONFIRMED' AND customer_id LIKE %s
 """
+_HURRY = 4  # multiple of their rate at most, before a fault and after it
 # Of a crowd: each opens two pages a second, and comes within a minute and a half; then half a minute at the peak.
 _PAGES, _COMING_S, _PEAK_S = 2, 90, 30
 
@@ -96,7 +97,7 @@ def _asking(system: HelloDD, name: str, rate: float, paths: Sequence[str], shown
 
 def _come(system: HelloDD, probe: ProbeSpec, ledger: str = "") -> Customers:
     run = system.observer.start(ProbePlan([probe], LONGEST_S))
-    return Customers(run, ledger, probe.name, titles=_TITLES, system=system)
+    return Customers(run, ledger, probe.name, titles=_TITLES, most=_HURRY * probe.rate, system=system)
 
 
 # What customers do, and how often in a second: ten seconds of buying are enough for a verdict, and a minute of looking

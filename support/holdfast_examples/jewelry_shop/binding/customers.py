@@ -24,6 +24,7 @@ _INSTANCE_RATE = 3.0  # sales per second at the instances in turn: one per secon
 _WORK_RATE = 2.0  # valuations per second: every worker gets some within a few seconds
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
 _BUYERS = 0.2  # of the customers buy, the others look
+_HURRY = 3  # multiple of their rate at most, before a fault and after it
 _FEW_LOOKS = 20  # at one instance before the fault
 _FEW_JOBS = 20  # accepted before the fault: ten seconds of two a second
 _FEW_PAGES = 5  # seconds of one a second
@@ -276,8 +277,9 @@ def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
 
 
 # What customers do, and how often in a second. Buying shows by the tenth of a second how long the shop is away; who
-# looks comes more often, so that two minutes give the 3,000 requests of a verdict; before a rush only as usual. Twenty
-# sales or fifty looks a second overload two slow processors: JS-503, 507 and 802 then turn red for a healthy shop.
+# looks comes more often, so that two minutes give the 3,000 requests of a verdict; before a rush only as usual.
+# During a fault, twenty sales or fifty looks a second overload two slow processors: JS-503, 507 and 802 then turn red
+# for a healthy shop.
 DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
     "buying": (buy, 10.0),
     "looking and buying": (trade, 25.0),
@@ -290,7 +292,9 @@ DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
 def come(system: JewelryShop, doing: str) -> Customers:
     """Customers of a new shop who do this all the time, whatever the shop does."""
     begin, rate = DOING[doing]
-    return begin(system, system.pace(rate))
+    customers = begin(system, system.pace(rate))
+    customers.most = _HURRY * rate if begin in (buy, trade, look) else 0.0
+    return customers
 
 
 def read_probe(name: str, rate: float, base: str, item: str, headers: Mapping[str, str]) -> HttpProbe:

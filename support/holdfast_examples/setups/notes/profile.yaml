@@ -1,6 +1,7 @@
 # Kinto, a store for notes and other small things that this project has not written: everybody may write there.
 promises: [web]
 cluster: {namespace: notes}
+shares_nothing: true
 workloads: {server: {deployment: notes, replicas: 2, port: 8888, health: /v1/__lbheartbeat__}}
 web:
   notes:

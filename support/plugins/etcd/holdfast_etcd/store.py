@@ -15,7 +15,7 @@ from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.values import Name
 from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
+from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.access import Access, access_denied
 from holdfast.stores.store import Leadership, Store
@@ -98,7 +98,7 @@ class Etcd(Store):
         settings = {"host": host, "port": self.entry.port, "prefix": _prefix(ledger), "lease": lease}
         probe = StoreProbe(f"{__package__}.probe", DIRECT, _RATE, ledger, settings)
         run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
-        return Traffic(run, ledger, DIRECT, who="programs", members=self)
+        return Writers(run, ledger, DIRECT, members=self)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """A linearizable read: the member first catches up with the leader, then answers from its own data."""

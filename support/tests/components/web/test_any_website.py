@@ -144,7 +144,7 @@ class Run:
 
 def watch(world: World) -> None:
     """Customers who have been there for long."""
-    world.traffic = fake(run=Run(), others=[], warm_up=lambda _: None, thicken=lambda _: None, needed_in_release=3000)
+    world.traffic = fake(run=Run(), others=[], warm_up=lambda _: None, thicken=lambda: None, needed_in_release=3000)
 
 
 def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platform_is(world: World) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -15,6 +16,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Unknown
+from holdfast.checks import sample
 from holdfast.checks import served as judged
 from holdfast.kube.rollouts import gap_in_rollout
 from holdfast.observer.agent.runs import Runs
@@ -52,6 +54,7 @@ class Watched(Home):
 
     def __init__(self, folder: Path) -> None:
         super().__init__()
+        self.folder = folder
         self.loop, self.runs, self.releases = asyncio.new_event_loop(), Runs(folder), list[float]()
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
         self.thread.start()
@@ -82,8 +85,8 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
         made = world_of(tmp_path, home, text)
         made.installation._observer = lambda: Observer(home.as_cluster())  # type: ignore[assignment]
         looking = made.installation.customers("looking at pages")
-        traffic.begin(made, replace(looking, needed=NEEDED, needed_in_release=NEEDED, needed_in_effect=NEEDED))
-        monkeypatch.setattr(judged, "_longest_pause", lambda _: 0.0)  # this machine may be busy
+        traffic.begin(made, replace(looking, needed=5 * NEEDED, needed_in_release=NEEDED, needed_in_effect=NEEDED))
+        monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
         yield made
         made.traffic.stop_all()
     home.loop.call_soon_threadsafe(home.loop.stop)
@@ -97,8 +100,15 @@ def test_a_failure_between_two_steady_requests_is_found(world: World, monkeypatc
     home: Any = world.suite.cluster
     once = iter([True])
 
+    def is_dense(asked: str) -> bool:
+        """By the observer's own journal, which a thread writes."""
+        (file,) = home.folder.glob("*.ndjson")
+        while not (lines := re.findall(rf'"seq":{int(asked.rpartition("-")[2])},.*\n', file.read_text())):
+            time.sleep(0.001)
+        return "dense" in lines[0]
+
     def refused(asked: str) -> bool:
-        return asked.startswith(traffic.DENSE) and len(home.releases) == 1 and next(once, False)
+        return len(home.releases) == 1 and is_dense(asked) and next(once, False)
 
     monkeypatch.setattr(Site, "refused", staticmethod(refused))
     world.things.put(rollout.release(world))

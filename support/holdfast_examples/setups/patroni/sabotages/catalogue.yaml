@@ -13,7 +13,7 @@
   kind: live
   change: "StatefulSet orders-db is ready as soon as somebody listens, whatever Patroni says: a former leader goes on"
   must_fail: [PG-105]
-  named_cause: "lost after the supervisor froze"
+  named_cause: "two members confirmed at the same time"
   origin: own
   steps:
     - patch:

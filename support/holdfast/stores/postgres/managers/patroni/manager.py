@@ -40,6 +40,10 @@ class Patroni:
         named = str((address["metadata"].get("annotations") or {}).get("leader", "")) or self._noted("", "leader")
         return named or next(iter(self._told_as(*_LEADING)), "")
 
+    def renewal(self) -> str:
+        """When the leader lease was last renewed; empty where the DCS is not Kubernetes."""
+        return self._noted("", "renewTime")
+
     def synchronous(self) -> str | None:
         return self._noted("-sync", "sync_standby") or ",".join(self._told_as("sync_standby", "quorum_standby"))
 

@@ -1,0 +1,64 @@
+"""The sample of requests that a verdict needs: waiting for it, and whether the observer has kept its schedule."""
+
+from __future__ import annotations
+
+from collections import Counter
+from math import inf
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, Deadline, Unknown, briskly
+from holdfast.observer.attempts import unwatched
+from holdfast.observer.run import LOOK_S
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.workloads.replacement import Taken
+
+_AUTOSCALED = 2  # multiple of the steady rate: more for a longer time would make an autoscaler add replicas
+
+
+def await_requests(world: World, taken: Taken, *, dense_count: bool) -> None:
+    """Fills up the sample; after a fault as fast as the system takes it. Raises Unknown when it stays too small."""
+    traffic, needed = world.traffic, taken.needed
+
+    def count(_: Deadline) -> int:
+        """Where there are groups, each must have made its share."""
+        made = (one for one in traffic.run.attempts() if dense_count or one.extra != "dense")
+        # One that is open may still be answered with 429, and would then be none.
+        ended = (one for one in made if one.start >= taken.since and one.outcome != "open")
+        groups = Counter(traffic.groups.get(one.probe, "") for one in ended)
+        shares = [groups[whose] for whose in {*traffic.groups.values()} or {""}]
+        return min(shares) * len(shares)
+
+    def usual() -> float:
+        return sum(traffic.run.journal.rates.values())
+
+    enough: ComplaintMatcher[int] = without_complaints(
+        f"{needed} requests", lambda seen: [] if seen >= needed else [f"{seen} requests so far"]
+    )
+    if taken.by_fault:
+        autoscaled = any(entry.autoscaler for entry in world.installation.profile.entries.values())
+        traffic.hurry(_AUTOSCALED * usual() if autoscaled else inf)
+    while True:
+        rate, reason = usual(), "The customers did not make enough requests"
+        try:
+            within = needed / rate + world.suite.limits.settle
+            world.eventually(count, enough, within, reason, pause=briskly(LOOK_S), must_take_it=True)
+            break
+        except Broken as few:
+            if usual() == rate:  # else a 429 has slowed them down
+                raise Unknown("; ".join([str(few), *traffic.rate_limit()])) from few
+    traffic.thin_out()
+
+
+def longest_pause(traffic: Traffic) -> float:
+    """Seconds for which the observer did not ask, at worst. Raises Unknown when it was too late too often."""
+    journal = traffic.stop()
+    sent = [*journal.attempts(), *journal.throttled]
+    seen = {
+        name: unwatched([one for one in sent if one.probe == name], 1 / rate) for name, rate in journal.rates.items()
+    }
+    late = [f"{name}: {one}" for name, one in seen.items() if one.too_much]
+    if journal.interrupted or late:
+        raise Unknown(f"the observer itself was late or interrupted ({', '.join(late) or journal.end_reason})")
+    answered = (unwatched(journal.attempts(name), 1 / rate) for name, rate in journal.rates.items())
+    return max(one.longest for one in (answered if journal.throttled else seen.values()))

@@ -1,0 +1,104 @@
+"""A report says what has changed since each scenario was last run for the same subject."""
+
+import json
+from dataclasses import asdict
+from itertools import count
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base.catalogue import promises
+from holdfast.base.feature_files import read
+from holdfast.base.paths import shipped_dir
+from holdfast.report import changes, first_page
+from holdfast.report.labels import description_of
+from holdfast.report.metrics import read_use
+from holdfast.report.outages import Outage
+from holdfast.report.summary import summary
+from holdfast.runner.agreed_limits import apply_limits
+from holdfast.runner.conclusion import verdict_of
+
+DAY = 86_400_000
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """Writes the results of another day's run, and returns their folder."""
+    monkeypatch.setattr(changes, "reports_dir", lambda: tmp_path)
+    days = count(20_000)
+
+    def make(status="passed", away=(2.0, 2.1), subject="orders", name="killed"):
+        day = next(days)
+        (folder := tmp_path / str(day)).mkdir()
+        (folder / "outage.json").write_text(json.dumps(asdict(Outage("writes", *away, 30, 100))))
+        attached = [{"name": "How long customers waited", "source": "outage.json"}]
+        labels = {"requirement": "PG-102", "subject": subject, "epic": "postgres"}
+        told = {
+            "name": name,
+            "uuid": str(day),
+            "historyId": name,
+            "start": day * DAY,
+            "stop": day * DAY + 1,
+            "status": status,
+            "statusDetails": {"message": "" if status == "passed" else "Away for <too> long."},
+            "labels": [{"name": name, "value": value} for name, value in labels.items()],
+            "steps": [{"name": "When the leader is killed", "status": status, "attachments": attached}],
+        }
+        (folder / "a-result.json").write_text(json.dumps(told))
+        return folder
+
+    return make
+
+
+def words(results):
+    return [one.words for one in changes.compare_and_keep(results).found]
+
+
+def test_a_promise_newly_broken_and_an_outage_that_grew_are_on_the_first_page_and_in_the_summary(run):
+    assert "not been run here before" in changes.compare_and_keep(run()).otherwise
+    results = run("failed", (41.0, 41.1))
+    found, verdict = changes.compare_and_keep(results), verdict_of(results)
+    assert [one.words for one in found.found] == [
+        "Newly broken (PG-102): Away for <too> long.",
+        "Longer outage when the leader is killed: 41.0 to 41.1 s, last time 2.0 to 2.1 s",
+    ]
+    page = first_page.render(verdict, promises(), [], [], read_use(results), found)
+    assert "Newly broken (PG-102): Away for &lt;too&gt; long." in page
+    assert "Compared with 4 October 2024" in page
+    assert "- Longer outage when" in summary(verdict, [], found.found)
+    assert words(results) == [one.words for one in found.found], "a report that is built again says the same"
+    assert [line.split()[0] for line in words(run())] == ["Kept", "Shorter"]
+
+
+@pytest.mark.parametrize("away", [(2.4, 2.5), (1.0, 9.0), (2.0, None)])
+def test_what_the_bounds_or_chance_explain_is_no_change(run, away):
+    words(run())
+    found = changes.compare_and_keep(run(away=away))
+    assert (found.found, found.otherwise.split(":")[0]) == ([], "Nothing")
+
+
+def test_other_subjects_scenarios_and_skips_do_not_come_between(run):
+    words(run())
+    assert words(run("failed", subject="billing")) == words(run("failed", name="smoke")) == words(run("skipped")) == []
+    assert words(run("failed")) == ["Newly broken (PG-102): Away for <too> long."]
+
+
+@pytest.mark.parametrize("text", ["", "[]", '{"format": 2}', '{"format": 1, "scenarios": {"a": [{"run": null}]}}'])
+def test_a_file_that_cannot_be_read_is_named_and_left_alone(run, tmp_path, text):
+    (tmp_path / "latest").mkdir()
+    (file := tmp_path / "latest" / changes.FILE).write_text(text)
+    assert "Remove it" in changes.compare_and_keep(run()).otherwise
+    assert file.read_text() == text
+
+
+def test_a_limit_that_the_profile_has_changed_stands_beside_its_promise(run):
+    file = run("failed") / "a-result.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"description": agreed_description()}))
+    page = first_page.render(verdict_of(file.parent), promises(), [], [], read_use(file.parent))
+    assert "Agreed here: 1 second instead of 30 seconds." in page
+
+
+def agreed_description():
+    feature = read(shipped_dir() / "features/postgres/failover.feature")
+    apply_limits(feature, {"PG-102": SimpleNamespace(words={"30 seconds": "1 second"}, reason="Why not.")})
+    return description_of(feature.walk_scenarios()[0])

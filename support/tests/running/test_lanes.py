@@ -1,0 +1,60 @@
+"""Faults overlap only between profiles that share nothing, and only where the cluster has room."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.faults import intents
+from holdfast.profiles import load_profile
+from holdfast.runner.lanes import lanes_of, room_in
+from holdfast.runner.order import _unit
+
+NAMES = ("patroni", "patroni", "sentinel", "notes")
+
+
+def lanes(width=2, tags=("disruptive",), **changed):
+    profiles = {name: load_profile(name).model_copy(update=changed.get(name, {})) for name in NAMES}
+    return lanes_of({_unit(0, number, tags): name for number, name in enumerate(NAMES)}, profiles, lambda: width)
+
+
+def test_one_scenario_of_each_profile_at_a_time_and_no_more_than_there_is_room_for():
+    found = lanes()
+    first = found.take([])
+    second = found.take([first])
+    assert (first.scenario, second.scenario, found.take([first, second])) == (0, 2, None)
+    third = found.take([first])
+    assert (third.scenario, found.take([first]), found.take([third]).scenario, len(found)) == (3, None, 1, 0)
+
+
+def test_a_website_may_use_the_stores_unless_its_profile_says_that_it_does_not():
+    assert lanes().profiles == ["patroni", "sentinel", "notes"]
+    assert lanes(notes={"shares_nothing": None}).profiles == ["patroni", "sentinel"]
+    assert lanes(sentinel={"shares_nothing": False}).profiles == ["patroni", "notes"]
+
+
+def test_profiles_of_one_namespace_share_it():
+    assert not lanes(sentinel={"cluster": load_profile("patroni").cluster})
+
+
+@pytest.mark.parametrize(
+    "how", [{"width": 1}, {"tags": ["destructive"]}, {"tags": ["disruptive", "needs.load_generator"]}]
+)
+def test_without_room_or_beyond_a_namespace_everything_runs_alone(how):
+    assert not lanes(**how)
+
+
+@pytest.mark.parametrize(("machines", "room"), [("aaa", 1), ("abc", 5)])
+def test_nodes_of_one_machine_have_its_cores_once(machines, room):
+    ready = [{"type": "Ready", "status": "True"}]
+    states = [{"allocatable": {"cpu": "3900m"}, "nodeInfo": {"bootID": one}, "conditions": ready} for one in machines]
+    cluster = SimpleNamespace(list=lambda _: [{"metadata": {"name": "n"}, "spec": {}, "status": one} for one in states])
+    assert room_in(SimpleNamespace(platform=SimpleNamespace(name="existing"), connect=lambda: cluster)) == room
+
+
+@pytest.mark.parametrize(
+    ("run", "namespace", "elsewhere"),
+    [("r", "caches", True), ("r", "shop", False), ("r", "", False), ("x", "caches", False)],
+)
+def test_only_a_fault_of_the_same_run_in_another_namespace_is_not_in_the_way(run, namespace, elsewhere):
+    intent = SimpleNamespace(run=run, name=intents.name_of(run, 1, namespace))
+    assert intents.is_elsewhere(intent, "r", "shop") is elsewhere
