@@ -1,0 +1,103 @@
+"""How long a verdict takes: `python -m support.tests.bench [ROW ...]`, on the embedded cluster. It judges nothing."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from statistics import median
+
+from holdfast.clusters import choice, kubectl
+from holdfast.profiles.systems import SYSTEMS
+from support.tests.bench.rival import chaos_toolkit, incomplete_for
+from support.tests.bench.timed import BEHAVE, HOLDFAST, Timed, timed
+
+_ROUNDS = 3
+_PHASES = 8
+
+
+def row(name: str, values: Sequence[float], digits: int = 1) -> str:
+    spread = f" ({min(values):.{digits}f} to {max(values):.{digits}f})" if len(values) > 1 else ""
+    return f"| {name} | {median(values):.{digits}f}{spread} |"
+
+
+def profile(runs: Sequence[Timed]) -> Iterator[str]:
+    """The mean seconds of the longest phases, and what was red."""
+    for phase, seconds in sum((one.phases for one in runs), Counter()).most_common(_PHASES):
+        yield f"|   of which: {phase} | {seconds / len(runs):.1f} |"
+    yield from (f"red: {told}" for told in dict.fromkeys(told for one in runs for told in one.red))
+
+
+def up(*what: str) -> None:
+    subprocess.run([HOLDFAST, "up", *what], check=True, stdout=subprocess.DEVNULL)
+
+
+def warm(name: str) -> None:
+    """Deploys a set-up and the observer."""
+    timed(HOLDFAST, "test", "--tags", "@smoke", profile=name)
+
+
+def killed() -> Iterator[str]:
+    warm("patroni")
+    platform = choice.settle(lambda _: None).platform
+    command = f"{kubectl.program(platform)} --kubeconfig {platform.kubeconfig}"
+    runs, away, rival = [], [], []
+    for _ in range(_ROUNDS):
+        rival.append(chaos_toolkit(command))
+        with incomplete_for() as seconds:
+            runs.append(timed(HOLDFAST, "test", "--name", "leading database is killed", profile="patroni"))
+        away += seconds
+    outages = [one.failures[0].outage for one in runs]
+    yield row("the leading database is killed, command to report, s", [one.seconds for one in runs])
+    yield from profile(runs)
+    yield row("outage plus rejoin, s", away)
+    yield row("beyond that, s", [one.seconds - seconds for one, seconds in zip(runs, away, strict=True)])
+    yield row("distance between the bounds, s", [one.most - one.least for one in outages if one.most], 3)
+    for place, until in enumerate(("a write is accepted", "the replicas stream")):
+        yield row(f"Chaos Toolkit until {until}, s", [one[place] for one in rival])
+        yield row("holdfast over that", [one.seconds / other[place] for one, other in zip(runs, rival, strict=True)])
+
+
+def website() -> Iterator[str]:
+    warm("notes")
+    words = (HOLDFAST, "test", "--name", "turned away when an instance of the website is shut down")
+    runs = [timed(*words, profile="notes") for _ in range(_ROUNDS)]
+    yield row("an instance of the website is shut down, command to report, s", [one.seconds for one in runs])
+    yield from profile(runs)
+
+
+def postgres() -> Iterator[str]:
+    warm("patroni")
+    run = timed(HOLDFAST, "test", "features/postgres", profile="patroni")
+    yield row("features/postgres on patroni, min", [run.seconds / 60])
+    yield from profile([run])
+
+
+def smoke() -> Iterator[str]:
+    up("--system", "all")
+    runs = [timed(BEHAVE, "--tags", "@smoke") for _ in range(1 + _ROUNDS)][1:]
+    yield row("smoke of all five by plain behave, s", [one.seconds for one in runs])
+    yield from profile(runs)
+
+
+def whole(name: str) -> Iterator[str]:
+    up("--system", name)
+    run = timed(HOLDFAST, "test", profile=name)
+    yield row(f"{name}, whole: {len(run.scenarios)} scenarios, min", [run.seconds / 60])
+    yield from profile([run])
+
+
+ROWS: dict[str, Callable[[], Iterator[str]]] = {
+    **{one.__name__: one for one in (killed, website, postgres, smoke)},
+    **{name: lambda name=name: whole(name) for name in SYSTEMS},
+}
+
+if __name__ == "__main__":
+    if unknown := [name for name in sys.argv[1:] if name not in ROWS]:
+        sys.exit(f"There is no row {unknown[0]}. Choose from: {' '.join(ROWS)}")
+    os.environ["HOLDFAST_PLATFORM"] = "embedded"
+    for chosen in sys.argv[1:] or ROWS:
+        for line in ROWS[chosen]():
+            print(line, flush=True)  # noqa: T201

@@ -1,0 +1,80 @@
+"""The killed primary of the set-up `patroni` as Chaos Toolkit does it, and how long its members take to rejoin."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import tempfile
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from holdfast.base.paths import workspace_dir
+from holdfast.clusters import choice
+from holdfast.kube.workloads import is_ready
+
+_RELEASE = "chaostoolkit==1.19.0"
+_NAMESPACE, _MEMBERS = "databases", 3
+_PSQL = "psql --no-psqlrc -Atq -h /run/postgresql -U postgres -c"
+_PRIMARY = "$k get pods -l role=primary -o name"
+_STREAMING = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
+_KILL = f"p=$({_PRIMARY}); $k exec $p -- sh -c 'kill -9 -1'; $k delete $p --grace-period=0 --force"
+_WRITE = f"until $k exec service/orders-db -- {_PSQL} 'SELECT txid_current()'; do sleep 0.2; done"
+_REJOIN = f'until [ "$($k exec service/orders-db -- {_PSQL} "{_STREAMING}")" = {_MEMBERS - 1} ]; do sleep 0.2; done'
+
+
+def chaos_toolkit(kubectl: str) -> tuple[float, float]:
+    """Seconds of `chaos run`: until a write is accepted again, and until both replicas stream again."""
+
+    def activity(kind: str, name: str, script: str) -> dict:
+        arguments = ["-c", f"k='{kubectl} -n {_NAMESPACE}'; {script}"]
+        provider = {"type": "process", "path": "sh", "arguments": arguments, "timeout": 120}
+        return {"type": kind, "name": name, "provider": provider} | ({"tolerance": 0} if kind == "probe" else {})
+
+    probes = [activity("probe", "writes", _WRITE), activity("probe", "rejoin", _REJOIN)]
+    experiment = {
+        "title": "The primary is killed",
+        "description": "SIGKILL, then its pod is deleted",
+        "steady-state-hypothesis": {"title": "It accepts writes, and is whole", "probes": probes},
+        "method": [activity("action", "kill", _KILL)],
+    }
+    chaos = [
+        str(workspace_dir() / ".ci/uv"),
+        "tool",
+        "run",
+        "--quiet",
+        "--from",
+        _RELEASE,
+        "chaos",
+        "--no-version-check",
+    ]
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "experiment.json").write_text(json.dumps(experiment))
+        subprocess.run([*chaos, "--version"], cwd=folder, check=True, capture_output=True)  # installs it
+        begun = time.monotonic()
+        subprocess.run([*chaos, "run", "experiment.json"], cwd=folder, check=True, capture_output=True)
+        whole = time.monotonic() - begun
+        states = json.loads(Path(folder, "journal.json").read_text())["steady_states"]
+    return whole - sum(states[when]["probes"][1]["duration"] for when in ("before", "after")), whole
+
+
+@contextmanager
+def incomplete_for() -> Iterator[list[float]]:
+    """Afterwards the list has the seconds for which a member was missing or not Ready: outage plus rejoin."""
+    cluster, ended, missing = choice.settle(lambda _: None).connect(), threading.Event(), list[float]()
+
+    def watch() -> None:
+        while not ended.wait(0.2):
+            if sum(map(is_ready, cluster.list("pods", _NAMESPACE))) < _MEMBERS:
+                missing.append(time.monotonic())
+
+    (thread := threading.Thread(target=watch)).start()
+    seconds: list[float] = []
+    try:
+        yield seconds
+    finally:
+        ended.set()
+        thread.join()
+    seconds.append(max(missing, default=0.0) - min(missing, default=0.0))

@@ -1,0 +1,54 @@
+"""Times one command as a whole process, and says from its results where the time went."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from dataclasses import dataclass
+from pathlib import Path
+
+from holdfast.base.paths import workspace_dir
+from holdfast.report.folders import RUN_DIR_VARIABLE
+from holdfast.report.outages import Failure, read_failures
+from holdfast.report.verdict import last_told
+
+HOLDFAST, BEHAVE = (str(Path(sys.executable).with_name(name)) for name in ("holdfast", "behave"))
+
+
+@dataclass(frozen=True)
+class Timed:
+    seconds: float
+    scenarios: dict[str, float]  # name -> seconds, of those that ran
+    red: list[str]
+    phases: Counter[str]  # seconds by sentence, and around the steps; scenarios that overlap count twice
+    failures: list[Failure]
+
+
+def timed(*command: str, profile: str = "") -> Timed:
+    """Runs `holdfast test` or `behave`. Ends the benchmark when that has run no scenario."""
+    with tempfile.TemporaryDirectory() as folder:
+        variables = {**os.environ, RUN_DIR_VARIABLE: folder, "HOLDFAST_PROFILE": profile}
+        begun = time.time()
+        ended = subprocess.run(command, cwd=workspace_dir(), env=variables, capture_output=True, text=True, check=False)
+        over, results = time.time(), Path(folder) / "results"
+        ran = [one for one in last_told(results) if one["status"] != "skipped" and "steps" in one]
+        if not ran:
+            sys.exit(f"{' '.join(command)} ran no scenario:\n{ended.stdout}{ended.stderr}")
+        phases = Counter({"start": min(one["start"] for one in ran) / 1000 - begun})
+        phases["report and exit"] = over - max(one["stop"] for one in ran) / 1000
+        for one in ran:
+            steps = [step for step in one["steps"] if step["status"] != "skipped"]
+            for step in steps:
+                phases[re.sub(r"\d+", "N", step["name"].partition(" ")[2])] += _length(step)
+            phases["recovery check and clean-up"] += _length(one) - sum(map(_length, steps))
+        red = [f"{one['name']}: {one['statusDetails']['message']}" for one in ran if one["status"] != "passed"]
+        return Timed(over - begun, {one["name"]: _length(one) for one in ran}, red, phases, read_failures(results))
+
+
+def _length(told: dict) -> float:
+    return (told["stop"] - told["start"]) / 1000
