@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import sys
+from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache
@@ -47,7 +48,7 @@ class Probe(Protocol):
         """Lets go of what was kept between attempts."""
 
 
-class _Base:
+class _Base(ABC):
     def __init__(self, spec: Mapping[str, Any], within: float) -> None:
         self.name = str(spec["name"])
         self.rate = float(spec["rate"])
@@ -63,8 +64,9 @@ class _Base:
         del seq  # only probes that write have something to announce
         return {}
 
+    @abstractmethod
     async def attempt(self, seq: int) -> Result:
-        raise NotImplementedError
+        """See Probe."""
 
     async def extra(self, seq: int) -> Result:
         return await self.attempt(seq)
