@@ -19,7 +19,7 @@ Feature: Automatic failover of a database
       And the data that the database has confirmed is still there
 
     @PG-102 @PG-104 @critical @disruptive
-    Scenario: Saving goes on and nothing is lost when the leading database crashes, even after a restart of all
+    Scenario: Saving goes on and nothing is lost when the leading database crashes and later all databases restart
       When the leading database crashes
       Then the database accepts new data again within 30 seconds
       And the database is complete again within 120 seconds

@@ -44,7 +44,7 @@ requirements:
   judged_by: [accepts new data again]
   formerly:
     Data can be saved again soon after the leading database crashes:
-      Saving goes on and nothing is lost when the leading database crashes, even after a restart of all
+      Saving goes on and nothing is lost when the leading database crashes and later all databases restart
     Data can be saved again soon after the leading database is killed without warning:
       Saving goes on and nothing is lost when the leading database is killed without warning
 - id: PG-103
@@ -72,7 +72,7 @@ requirements:
     Nothing confirmed is lost when the leading database is killed:
       Saving goes on and nothing is lost when the leading database is killed without warning
     Nothing confirmed is lost when the leader crashes and then every database is restarted:
-      Saving goes on and nothing is lost when the leading database crashes, even after a restart of all
+      Saving goes on and nothing is lost when the leading database crashes and later all databases restart
     Only one database leads when a leader that hung goes on:
       Another database takes over when the leader hangs, and only one leads
 - id: PG-105

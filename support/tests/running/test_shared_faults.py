@@ -79,7 +79,7 @@ def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
     ],
 )
 def test_another_fault_follows_only_for_a_promise_that_is_not_red(tmp_path, red, statuses, restarted):
-    found, diary = run(tmp_path, "even after a restart", red=red)
+    found, diary = run(tmp_path, "later all databases restart", red=red)
     assert found == statuses
     assert ("is restarted" in diary) is restarted
 
