@@ -30,24 +30,27 @@ class Timed:
 
 
 def timed(*command: str, profile: str = "") -> Timed:
-    """Runs `holdfast test` or `behave`. Ends the benchmark when that has run no scenario."""
-    with tempfile.TemporaryDirectory() as folder:
-        variables = {**os.environ, RUN_DIR_VARIABLE: folder, "HOLDFAST_PROFILE": profile}
+    """Runs `holdfast test` or `behave`, and keeps what it printed. Ends the benchmark when it has run no scenario."""
+    (kept := Path(tempfile.gettempdir(), "holdfast-bench")).mkdir(exist_ok=True)
+    folder = Path(tempfile.mkdtemp(prefix=f"{time.strftime('%H%M%S')}-{profile}-", dir=kept))
+    variables = {**os.environ, RUN_DIR_VARIABLE: str(folder / "run"), "HOLDFAST_PROFILE": profile}
+    log, results = folder / "output.log", folder / "run" / "results"
+    with log.open("w") as output:
         begun = time.time()
-        ended = subprocess.run(command, cwd=workspace_dir(), env=variables, capture_output=True, text=True, check=False)
-        over, results = time.time(), Path(folder) / "results"
-        ran = [one for one in last_told(results) if one["status"] != "skipped" and "steps" in one]
-        if not ran:
-            sys.exit(f"{' '.join(command)} ran no scenario:\n{ended.stdout}{ended.stderr}")
-        phases = Counter({"start": min(one["start"] for one in ran) / 1000 - begun})
-        phases["report and exit"] = over - max(one["stop"] for one in ran) / 1000
-        for one in ran:
-            steps = [step for step in one["steps"] if step["status"] != "skipped"]
-            for step in steps:
-                phases[re.sub(r"\d+", "N", step["name"].partition(" ")[2])] += _length(step)
-            phases["recovery check and clean-up"] += _length(one) - sum(map(_length, steps))
-        red = [f"{one['name']}: {one['statusDetails']['message']}" for one in ran if one["status"] != "passed"]
-        return Timed(over - begun, {one["name"]: _length(one) for one in ran}, red, phases, read_failures(results))
+        subprocess.run(command, cwd=workspace_dir(), env=variables, stdout=output, stderr=output, check=False)
+        over = time.time()
+    ran = [one for one in last_told(results) if one["status"] != "skipped" and "steps" in one]
+    if not ran:
+        sys.exit(f"{' '.join(command)} ran no scenario: see {log}")
+    phases = Counter({"start": min(one["start"] for one in ran) / 1000 - begun})
+    phases["report and exit"] = over - max(one["stop"] for one in ran) / 1000
+    for one in ran:
+        steps = [step for step in one["steps"] if step["status"] != "skipped"]
+        for step in steps:
+            phases[re.sub(r"\d+", "N", step["name"].partition(" ")[2])] += _length(step)
+        phases["recovery check and clean-up"] += _length(one) - sum(map(_length, steps))
+    red = [f"{one['name']}: {one['statusDetails']['message']} ({log})" for one in ran if one["status"] != "passed"]
+    return Timed(over - begun, {one["name"]: _length(one) for one in ran}, red, phases, read_failures(results))
 
 
 def _length(told: dict) -> float:
