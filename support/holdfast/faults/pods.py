@@ -55,6 +55,35 @@ class PodDeleted(NothingToRevert):
         return f"pod {self.pod} with uid {self._uid} is gone"
 
 
+@dataclass(slots=True)
+class PodsDeleted(NothingToRevert):
+    """Deletes several pods back to back, each with its grace period: the rest may turn unready when the first goes."""
+
+    namespace: str
+    pods: Sequence[str]
+    kind: str = field(default="pods-deleted", init=False)
+    why: str = field(default="the controllers of the pods make others", init=False)
+    _each: Sequence[PodDeleted] = field(default=(), init=False)
+
+    @property
+    def target(self) -> str:
+        return f"{self.namespace}/{', '.join(self.pods)} (graceful)"
+
+    def rights(self) -> Sequence[Permission]:
+        return [Permission("delete", "pods", self.namespace)]
+
+    def precheck(self, cluster: Cluster) -> str:
+        self._each = [PodDeleted(self.namespace, name) for name in self.pods]
+        return ", ".join(f"{one.pod} {one.precheck(cluster)}" for one in self._each)
+
+    def inject(self, cluster: Cluster) -> None:
+        for one in self._each:
+            one.inject(cluster)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        return "; ".join(one.verify_injected(cluster, within) for one in self._each)
+
+
 _TOO_MANY_REQUESTS = 429  # from a disruption budget, but also from API Priority and Fairness or a proxy
 _BUDGET = "DisruptionBudget"  # the cause that tells them apart
 _UNDECIDED = "still being processed"  # with that cause, while the budget's status is behind its spec

@@ -10,6 +10,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import NodeCutOff, NodePowerOff
+from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.volumes import VolumeFull
 from holdfast.observer import recovery_budget
@@ -150,8 +151,8 @@ def restart_all_members(world: World, noun: str) -> None:
     """Every member is deleted with its grace period, all at once; they come back with their data."""
     store, ready = store_of(world.installation, noun), injector(world)
     refuse_loss(world, store, store.not_persistent)
-    for pod in store.ready_pods():
-        ready.inject(store.lost(pod), [], [pod], alongside=True)
+    members = store.ready_pods()
+    ready.inject(PodsDeleted(store.system.namespace, [pod.name for pod in members]), [], members, alongside=True)
     ready.end_all()
     store.await_rejoin(world, FULL_STRENGTH_S)
 

@@ -12,7 +12,7 @@ from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch, read_all
-from holdfast.faults.pods import PodsEvicted
+from holdfast.faults.pods import PodsDeleted, PodsEvicted
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.faults.sizes import ScaledDown
@@ -196,6 +196,21 @@ def test_two_pods_are_asked_for_and_the_refusal_of_the_second_is_kept() -> None:
     assert fault.refused == {"db-1": "the budget needs it"}
     assert injection.proof == "granted: db-0; refused: db-1"
     assert cluster.mutations[1:3] == ["evict db-0", "evict db-1"]
+
+
+def test_all_members_are_deleted_although_the_rest_turns_unready_with_the_first(monkeypatch) -> None:
+    cluster = shop()
+    delete = cluster.delete
+
+    def primary_goes(resource, name, *more, **named):
+        if name == "db-0":
+            cluster.objects["pods", "shop", "db-1"]["status"]["conditions"] = []
+        delete(resource, name, *more, **named)
+
+    monkeypatch.setattr(cluster, "delete", primary_goes)
+    proof = runner(cluster).inject(PodsDeleted("shop", ["db-0", "db-1"]), within=0.1).proof
+    assert [told.split()[1] for told in proof.split("; ")] == ["db-0", "db-1"]
+    assert not {("pods", "shop", "db-0"), ("pods", "shop", "db-1")} & set(cluster.objects)
 
 
 def test_both_may_be_granted() -> None:

@@ -15,7 +15,7 @@ from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.load import Rush
 from holdfast.faults.nodes import ClusterPowerOff, NodePowerOff
-from holdfast.faults.pods import PodDeleted, PodsEvicted
+from holdfast.faults.pods import PodDeleted, PodsDeleted, PodsEvicted
 from holdfast.faults.policies import PolicyPartition
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
@@ -47,6 +47,7 @@ def granted(manifest: str) -> Iterator[tuple[str | None, str, str, str, str]]:
 PLACE = Place(SYSTEM, "one", "postgres")
 FAULTS: list[Fault] = [
     PodDeleted(SYSTEM, "one", by_force=True),
+    PodsDeleted(SYSTEM, ["one"]),
     PodsEvicted(SYSTEM, ["one"]),
     PodsKilled(SYSTEM, ["one"]),
     ProcessesFrozen([PLACE], [SERVER], 9),
