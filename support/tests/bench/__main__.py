@@ -85,7 +85,7 @@ def smoke() -> Iterator[str]:
 def whole(name: str) -> Iterator[str]:
     up("--system", name)
     run = timed(HOLDFAST, "test", profile=name)
-    yield row(f"{name}, whole: {len(run.scenarios)} scenarios, min", [run.seconds / 60])
+    yield row(f"{name}, whole: {run.scenarios} scenarios, min", [run.seconds / 60])
     yield from profile([run])
 
 

@@ -23,7 +23,7 @@ HOLDFAST, BEHAVE = (str(Path(sys.executable).with_name(name)) for name in ("hold
 @dataclass(frozen=True)
 class Timed:
     seconds: float
-    scenarios: dict[str, float]  # name -> seconds, of those that ran
+    scenarios: int  # that ran
     red: list[str]
     phases: Counter[str]  # seconds by sentence, and around the steps; scenarios that overlap count twice
     failures: list[Failure]
@@ -50,7 +50,7 @@ def timed(*command: str, profile: str = "") -> Timed:
             phases[re.sub(r"\d+", "N", step["name"].partition(" ")[2])] += _length(step)
         phases["recovery check and clean-up"] += _length(one) - sum(map(_length, steps))
     red = [f"{one['name']}: {one['statusDetails']['message']} ({log})" for one in ran if one["status"] != "passed"]
-    return Timed(over - begun, {one["name"]: _length(one) for one in ran}, red, phases, read_failures(results))
+    return Timed(over - begun, len(ran), red, phases, read_failures(results))
 
 
 def _length(told: dict) -> float:
