@@ -16,9 +16,9 @@ Feature: Crashes, lost databases and releases of the marketplace
       And everything that was confirmed to them is there exactly once
 
       Examples: The monolith crashes or hangs
-        | failure                                                        | time       |
-        | an instance of the monolith is killed without warning          | 30 seconds |
-        | every instance of the monolith stops answering for 120 seconds | 45 seconds |
+        | failure                                                              | time       |
+        | an instance of the monolith is killed without warning                | 30 seconds |
+        | every instance of the monolith stops answering for up to 120 seconds | 45 seconds |
 
     @SV-701 @critical @disruptive
     Scenario Outline: No reader notices that <failure>
@@ -28,9 +28,9 @@ Feature: Crashes, lost databases and releases of the marketplace
       And everything that was confirmed to them is there exactly once
 
       Examples: The listings service crashes or hangs
-        | failure                                                                | time       |
-        | an instance of the listings service is killed without warning          | 30 seconds |
-        | every instance of the listings service stops answering for 120 seconds | 45 seconds |
+        | failure                                                                      | time       |
+        | an instance of the listings service is killed without warning                | 30 seconds |
+        | every instance of the listings service stops answering for up to 120 seconds | 45 seconds |
 
     @SV-701 @disruptive
     Scenario: A listings service that only stalls for a moment is not restarted

@@ -126,7 +126,8 @@ def test_an_earlier_name_selects_what_it_did(name, ids):
 
 
 def test_every_earlier_name_leads_to_a_scenario_of_its_promise():
-    tags = {one.name: one.effective_tags for _, feature in features_of() for one in feature.walk_scenarios()}
+    scenarios = [one for _, feature in features_of() for one in feature.walk_scenarios()]
+    tags = {one.name.partition(" -- @")[0]: one.effective_tags for one in scenarios}
     pairs = [(one.id, new) for one in promises().values() for new in one.formerly.values()]
     assert pairs
     assert [pair for pair in pairs if pair[0] not in tags.get(pair[1], ())] == []
