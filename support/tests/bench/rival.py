@@ -11,12 +11,16 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from hamcrest import equal_to
+
 from holdfast.base.paths import workspace_dir
+from holdfast.base.waiting import eventually
 from holdfast.clusters import choice
 from holdfast.kube.workloads import is_ready
 
 _RELEASE = "chaostoolkit==1.19.0"
 _NAMESPACE, _MEMBERS = "databases", 3
+_WHOLE_S = 120.0
 _PSQL = "psql --no-psqlrc -Atq -h /run/postgresql -U postgres -c"
 _PRIMARY = "$k get pods -l role=primary -o name"
 _STREAMING = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"
@@ -65,11 +69,16 @@ def incomplete_for() -> Iterator[list[float]]:
     """Afterwards the list has the seconds for which a member was missing or not Ready: outage plus rejoin."""
     cluster, ended, missing = choice.settle(lambda _: None).connect(), threading.Event(), list[float]()
 
+    def ready() -> int:
+        return sum(map(is_ready, cluster.list("pods", _NAMESPACE)))
+
     def watch() -> None:
         while not ended.wait(0.2):
-            if sum(map(is_ready, cluster.list("pods", _NAMESPACE))) < _MEMBERS:
+            if ready() < _MEMBERS:
                 missing.append(time.monotonic())
 
+    # A member streams some seconds before it is Ready: that time belongs to the fault before this one.
+    eventually(lambda _: ready(), equal_to(_MEMBERS), _WHOLE_S, "The database is not whole")
     (thread := threading.Thread(target=watch)).start()
     seconds: list[float] = []
     try:
