@@ -48,6 +48,7 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_
     path = f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"
     ran = run("bash", "-c", f"cd {team} || exit\n{way}", env={"HOLDFAST_PLATFORM": "existing", "PATH": path})
     assert ran.code == 0, ran.trouble
-    assert re.search(r"\b([1-9]\d*) of \1 checks? (is|are) green", ran.text), ran.text[-1000:]  # characters: the summary
+    summary = ran.text[-1000:]  # characters
+    assert re.search(r"\b([1-9]\d*) of \1 checks? (is|are) green", summary), summary
     assert str(team / "reports/latest/index.html") in ran.text
     assert ran.seconds < PROMISED_S, f"it took {ran.seconds / 60:.1f} minutes"
