@@ -19,11 +19,11 @@ class Plugins(Mapping[str, T]):
     """Name -> plugin. Listing the names imports nothing.
 
     `group` is the entry point group of other packages. `pattern` finds the shipped ones, such as
-    "holdfast.stores.*.kind:KIND": the star is the name, with hyphens for its underscores.
+    "holdfast.stores.*.kind:KIND": the star is the name, with the `separator` for its underscores.
     """
 
-    def __init__(self, group: str, pattern: str) -> None:
-        self._group, self._pattern = group, pattern
+    def __init__(self, group: str, pattern: str, separator: str = "-") -> None:
+        self._group, self._pattern, self._separator = group, pattern, separator
 
     @cached_property
     def _points(self) -> Mapping[str, EntryPoint]:
@@ -32,7 +32,7 @@ class Plugins(Mapping[str, T]):
         files = sorted(root.glob(f"{'/'.join(parts)}.py"))
         names = [file.relative_to(root).with_suffix("").parts[parts.index("*")] for file in files]
         shipped = [
-            EntryPoint(name.replace("_", "-"), self._pattern.replace("*", name), self._group)
+            EntryPoint(name.replace("_", self._separator), self._pattern.replace("*", name), self._group)
             for name in names
             if name != "__init__"
         ]

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import ClassVar
 
+from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_targets
@@ -169,7 +170,7 @@ def _knock(system: Installation, wanted: Sequence[tuple[Caller, Sequence[Target]
 def _demand_alive(system: Installation, targets: Mapping[Way, Target]) -> None:
     def ask(target: Target) -> str:
         if target.part == SUPERVISOR:
-            url = f"http://{target.way.host}:{target.way.port}/liveness"
+            url = f"http://{with_port(target.way.host, target.way.port)}/liveness"
             status = system.observer.ask_http(url, within=_ALIVE_S).status
             trouble = "" if status == 200 else f"answers {status or 'nothing'}"
         else:

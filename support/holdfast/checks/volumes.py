@@ -17,6 +17,7 @@ from holdfast.profiles.stores import DATABASE, Server
 from holdfast.quota.quota import amount
 from holdfast.scenario import workloads
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.mounts import mount_point
 from holdfast.scenario.workloads import Pod, read_pod
 
 
@@ -81,7 +82,7 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Claims:
-    """The profile's claims, the unmounted claims of the namespace, and stores for which the profile names none."""
+    """The profile's claims, the unmounted claims of its stores, and stores for which the profile names none."""
 
     claims: Sequence[Claim]
     unused: Sequence[str]
@@ -112,7 +113,8 @@ def read_claims(system: Installation) -> Claims:
     mounted = {name for body in running for name in claims_of(body).values()}
     stores = [word for word, part in system.profile.entries.items() if isinstance(part, Server)]
     without = [word for word in stores if not system.profile.entry(word).volume and word not in unsaid]
-    unused = sorted(set(bodies) - mounted) if agreed else []
+    own = set() if system.subject else {name.rpartition("-")[0] for _, name, _ in agreed}  # a scale-down leaves claims
+    unused = sorted(name for name in bodies.keys() - mounted if name.rpartition("-")[0] in own)
     return Claims(claims, unused, without, _lost(system, bodies) if unsaid else [])
 
 
@@ -157,19 +159,12 @@ def _mounts(body: Json, part: Workload, volumes: Sequence[str]) -> list[str]:
 
 
 def _folders(system: Installation, word: str, pod: Pod) -> list[DataFolder]:
+    workload = system.the(workloads.Workload, word)
     try:
-        folders = system.the(workloads.Workload, word).data_folders(pod)
+        folders = workload.data_folders(pod)
     except (QuestionFailed, ObserverError, RespError) as error:
         raise Unknown(f"{pod.name} does not tell where it keeps its data: {error}") from error
-    return [DataFolder(folder, _mount_under(system, system.profile.entry(word), pod, folder)) for folder in folders]
-
-
-def _mount_under(system: Installation, part: Workload, pod: Pod, folder: str) -> str:
-    command = ["findmnt", "--noheadings", "--output", "TARGET", "--target", folder]
-    told = system.cluster.exec(system.namespace, pod.name, command, container=part.container, within=10.0)
-    if told.code or not told.stdout.strip():
-        raise Unknown(f"{pod.name} does not tell what {folder} lies on: {told.stderr[-200:]}")
-    return told.stdout.split("\n")[0].strip()
+    return [DataFolder(folder, mount_point(workload, pod, folder)) for folder in folders]
 
 
 def hold_the_data() -> ComplaintMatcher[Claims]:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Literal
 
+from holdfast.base.hosts import with_port
 from holdfast.kube import Cluster
 
 How = Literal["sql", "resp", "http", "https", "name"]
@@ -128,7 +129,7 @@ def knock(
     """
     told = "%{urlnum} %{time_connect} %{time_total} %{exitcode} %{errormsg}\\n"
     limits = ["--max-time", f"{within:g}", "--parallel", "--parallel-immediate", "--parallel-max", str(len(ways))]
-    targets = [word for way in ways for word in ("-o", "/dev/null", f"http://{way.host}:{way.port}/")]
+    targets = [word for way in ways for word in ("-o", "/dev/null", f"http://{with_port(way.host, way.port)}/")]
     command = ["curl", "-s", "-w", told, *limits, *targets]
     done = cluster.exec(namespace, pod, command, container=container, within=within + _TRAVEL_S)
     lines = {int(line.split(" ", 1)[0]): line for line in done.stdout.splitlines() if line[:1].isdigit()}

@@ -28,6 +28,7 @@ class Account:
     user: str
     password: str
     database: str
+    tls: Mapping[str, str] | None = None  # see observer/agent/tls.py; None: where the server offers it
 
     def __repr__(self) -> str:
         return f"Account({self.user}@{self.database})"  # never the password
@@ -54,6 +55,7 @@ class SqlClient:
             self._account.database,
             statement,
             params,
+            tls=self._account.tls,
             within=within,
         )
         if answer.error:

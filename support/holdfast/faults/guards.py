@@ -207,7 +207,7 @@ class Guards:
                 )
 
     def _nothing_paused(self, namespace: str, words: Sequence[str]) -> None:
-        names = {self.parts[word].name for word in words}
+        names = {name for word in words for name in self.parts[word].names}
         for body in self.cluster.list("deployments", namespace) if names else ():
             if body["metadata"]["name"] in names:
                 refuse_paused(body, namespace)
@@ -239,7 +239,7 @@ class Guards:
                 if leaving
                 else f"Look at it first: kubectl -n {namespace} describe pod {name}",
             )
-        names = {part.name for part in self.parts.values()}
+        names = {name for part in self.parts.values() for name in part.names}
         for kind in _WORKLOADS:
             for workload in self.cluster.list(kind, namespace):
                 if workload["metadata"]["name"] in names:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from holdfast.base.errors import Refusal
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ClusterProvider, NodeFaults
 from holdfast.faults import intents
-from holdfast.faults.intents import ByItself, ByPatch, ByPlatform, InContainer, Intent, Remedy
+from holdfast.faults.intents import ByDeletion, ByItself, ByPatch, ByPlatform, InContainer, Intent, Remedy
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 
 _COMMAND_S = 10.0  # seconds for one command in a container
+_OBSERVED_S = 1.0  # until a controller knows its restored template, and makes no more pods of the other
 _ENDS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an intent may name
 
 
@@ -41,6 +43,10 @@ def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> 
         return True, f"{remedy.end} {remedy.machine}"
     if isinstance(remedy, ByPatch):
         return _patch(cluster, remedy)
+    if isinstance(remedy, ByDeletion):
+        SYSTEM_CLOCK.sleep(_OBSERVED_S)
+        remedy.apply(cluster)
+        return True, f"the pods with {remedy.labels} are deleted"
     return _command(cluster, remedy)
 
 

@@ -78,6 +78,21 @@ class ByPatch:
         return {"by": "patch", **asdict(self), "path": kind_of(self.kind).path(self.namespace, self.name)}
 
 
+@dataclass(frozen=True, slots=True)
+class ByDeletion:
+    """Reverted by deleting the pods that the fault has brought, after the remedies before it."""
+
+    namespace: str
+    labels: str
+
+    def apply(self, cluster: Cluster) -> None:
+        for pod in cluster.list("pods", self.namespace, self.labels):
+            cluster.delete("pods", pod["metadata"]["name"], self.namespace)
+
+    def data(self) -> Json:
+        return {"by": "deletion", **asdict(self)}
+
+
 def _at(body: Json, path: str) -> Any:
     """The value at a JSON pointer, or None."""
     found: Any = body
@@ -86,7 +101,7 @@ def _at(body: Json, path: str) -> Any:
     return found
 
 
-Remedy = InContainer | ByPlatform | ByPatch | ByItself
+Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByItself
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,4 +181,6 @@ def _remedy(told: Json) -> Remedy:
         return ByPlatform(told["end"], told["machine"])
     if told["by"] == "patch":
         return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"])
+    if told["by"] == "deletion":
+        return ByDeletion(told["namespace"], told["labels"])
     return ByItself(told.get("why", ""))

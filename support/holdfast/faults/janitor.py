@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
@@ -20,10 +21,18 @@ WORKLOAD = Workload(
 )
 
 
-def ensure(cluster: Cluster, source: Source, system_namespace: str, within: float, *, machines: bool = False) -> None:
+def ensure(
+    cluster: Cluster,
+    source: Source,
+    system_namespace: str,
+    within: float,
+    *,
+    machines: bool = False,
+    released: Collection[str] = (),
+) -> None:
     """Installs or updates the janitor, gives it its narrow role in the system's namespace, waits until it is ready.
 
-    `machines`: node faults are possible, so it may also read nodes.
+    `machines`: node faults are possible, so it may also read nodes. `released`: the kinds that may be rolled out.
     Raises NotInstalled when it does not become ready, ApiError when the cluster refuses.
     """
     try:
@@ -35,7 +44,7 @@ def ensure(cluster: Cluster, source: Source, system_namespace: str, within: floa
                 f"Let the pods of the namespace {NAMESPACE} reach the API server: look at its NetworkPolicies and RBAC."
             ) from error
         raise
-    for body in [*_role(system_namespace), *(_node_reader() if machines else [])]:
+    for body in [*_role(system_namespace, released), *(_node_reader() if machines else [])]:
         if not _there(cluster, body):
             cluster.apply(body)
 
@@ -56,7 +65,7 @@ def _there(cluster: Cluster, body: dict[str, Any]) -> bool:
     return any(one.get("rules") == body.get("rules") and one.get("subjects") == body.get("subjects") for one in found)
 
 
-def _role(namespace: str) -> list[dict[str, Any]]:
+def _role(namespace: str, released: Collection[str] = ()) -> list[dict[str, Any]]:
     """Role and RoleBinding to read and exec into pods and to patch workloads and NetworkPolicies."""
     rules = [
         {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
@@ -67,6 +76,10 @@ def _role(namespace: str) -> list[dict[str, Any]]:
         # To end network partitions.
         {"apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["get", "patch"]},
     ]
+    if "StatefulSet" in released:  # which never replaces a pod that cannot start
+        rules.append({"apiGroups": [""], "resources": ["pods"], "verbs": ["delete"]})
+    if "DaemonSet" in released:
+        rules.append({"apiGroups": ["apps"], "resources": ["daemonsets"], "verbs": ["get", "patch"]})
     return _granted("Role", rules, namespace=namespace)
 
 

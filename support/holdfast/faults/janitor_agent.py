@@ -63,7 +63,7 @@ class Api(Protocol):
         """Applies a JSON patch; returns the error, or ""."""
 
     def post(self, path: str, body: Json) -> str:
-        """POSTs JSON; returns the error, or ""."""
+        """POSTs JSON to a path of the API server, or to a URL; returns the error, or ""."""
 
     def command(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
         """Execs a command; returns the error, or ""."""
@@ -126,7 +126,7 @@ class Janitor:
                 stopped = (run, pod["metadata"]["uid"])
                 if stopped in self._stopped or not _is_ready(pod):
                     continue
-                if problem := self.api.post(f"{self._path('pods')}/{name}:{OBSERVER_PORT}/proxy/stop", {"of": run}):
+                if problem := self._stop(pod, run):
                     unreached.add(run)
                     self.say(f"run-{run} is gone, and {name} could not be told: {problem}")
                 else:
@@ -155,6 +155,8 @@ class Janitor:
                 return  # the platform has armed the end itself; the record stays until the node is back
             elif remedy["by"] == "patch":
                 problems.append(self._patch(remedy))
+            elif remedy["by"] == "deletion":
+                problems.append(self._delete(remedy))
         what = f"{name}: {data.get('kind')} at {data.get('target')}, {why}"
         failed = [problem for problem in problems if problem]
         if failed:
@@ -193,6 +195,21 @@ class Janitor:
         if found is None or found["metadata"]["uid"] != remedy["uid"]:
             return ""  # another object of that name: it was never changed
         return self.api.patch(remedy["path"], remedy["patch"])
+
+    def _delete(self, remedy: Mapping[str, Any]) -> str:
+        """Done only when a later poll finds none: a controller may make another before it knows of the patch."""
+        path = f"/api/v1/namespaces/{remedy['namespace']}/pods"
+        names = [pod["metadata"]["name"] for pod in self.api.list(path, remedy["labels"])[0]]
+        for name in names:
+            self.api.delete(f"{path}/{name}")
+        return f"{', '.join(names)} must be gone" if names else ""
+
+    def _stop(self, pod: Json, run: str) -> str:
+        """Through the API server; where that reaches no pod port, at the pod's own address."""
+        name, address = pod["metadata"]["name"], pod["status"].get("podIP", "")
+        problem = self.api.post(f"{self._path('pods')}/{name}:{OBSERVER_PORT}/proxy/stop", {"of": run})
+        host = f"[{address}]" if ":" in address else address
+        return self.api.post(f"http://{host}:{OBSERVER_PORT}/stop", {"of": run}) if problem and address else problem
 
     def _path(self, plural: str) -> str:
         return f"/api/v1/namespaces/{self.namespace}/{plural}"
@@ -264,9 +281,10 @@ class HttpApi:
             return _outcome(stream, pod)
 
     def _send(self, method: str, path: str, body: bytes | None = None, content: str = "application/json") -> Any:
-        url = f"{self._server}{path}"
-        request = urllib.request.Request(url, body, method=method)  # noqa: S310 (our own API server)
-        request.add_header("Authorization", f"Bearer {self._token()}")
+        ours = path.startswith("/")  # the token goes to the API server alone
+        request = urllib.request.Request(f"{self._server}{path}" if ours else path, body, method=method)  # noqa: S310
+        if ours:
+            request.add_header("Authorization", f"Bearer {self._token()}")
         request.add_header("Content-Type", content)
         return urllib.request.urlopen(request, timeout=CALL_S, context=self._tls)  # noqa: S310
 

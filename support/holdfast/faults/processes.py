@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
@@ -22,6 +23,7 @@ from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
 
 _COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
+_TOLD = 300  # characters of an error in the reason for a skip
 _NOT_RUN = 500  # the status with which the runtime says that it could not start a command
 _STOPPED = "T"  # the state that /proc shows for a stopped process
 # Exited meanwhile: the child of a stopped process stays a zombie.
@@ -140,7 +142,11 @@ def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> 
     except ApiError as error:
         if error.status != _NOT_RUN:
             raise
-        return f"the image of {place} has no shell" if '"sh"' in str(error) else f"no command runs in {place}: {error}"
+        return (
+            f"the image of {place} has no shell"
+            if '"sh"' in str(error)
+            else f"no command runs in {place}: {_briefly(error)}"
+        )
     if answer.code == scripts.PROCESS_1:
         return f"process 1 of {place} does the work itself, and nothing in its container can stop it"
     if answer.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
@@ -153,9 +159,14 @@ def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> s
     try:
         why = out_of_reach(cluster, place, which)
     except ApiError as error:
-        return f"no command can be run in {place}: {error}"
+        return f"no command can be run in {place}: {_briefly(error)}"
     remedy = " (an init process before it, or shareProcessNamespace in its pod, allows it)"
     return why + remedy if why.startswith("process 1") else why
+
+
+def _briefly(error: ApiError) -> str:
+    """Without the query of a URL, which holds the whole script."""
+    return re.sub(r"\?command=[^\s\"]*", "", str(error))[:_TOLD]
 
 
 def demand_ready(name: str, pod: Json) -> None:

@@ -8,8 +8,9 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal
 
+from holdfast.kube import forwarding
 from holdfast.kube.connecting import open_transport
-from holdfast.kube.errors import ApiError
+from holdfast.kube.errors import ApiError, Forbidden, NotFound
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
 from holdfast.kube.transport import ApiTransport, Transport
@@ -172,6 +173,23 @@ class Cluster:
         address = kind_of("pods").path(namespace, f"{pod}:{port}", f"proxy/{path.lstrip('/')}")
         payload = None if body is None else json.dumps(body).encode()
         return self._transport.send_raw(method, address, payload, within)
+
+    def forward(
+        self, namespace: str, pod: str, port: int, method: str, path: str, body: Json | None = None, within: float = 5.0
+    ) -> tuple[int, bytes]:
+        """The same by port-forward, which takes the kubelet's way into the pod."""
+        payload = b"" if body is None else json.dumps(body).encode()
+        head = f"{method} /{path.lstrip('/')} HTTP/1.1\r\nhost: {pod}\r\ncontent-length: {len(payload)}\r\n\r\n"
+        address = kind_of("pods").path(namespace, pod)
+        return forwarding.exchange(self._streams(), address, port, head.encode() + payload, within)
+
+    def serves(self, api: str) -> bool:
+        """Whether it has this <group>/<version>. Every account may ask that."""
+        try:
+            self._json("GET", f"/apis/{api}")
+        except (NotFound, Forbidden):
+            return False
+        return True
 
     def allowed(
         self, verb: str, kind: str, namespace: str | None = None, subresource: str = "", name: str = ""

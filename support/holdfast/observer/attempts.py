@@ -24,8 +24,8 @@ _NO_LINE = "the observer wrote no outcome"
 class Attempt:
     """One attempt. Times are seconds on the agent's monotonic clock.
 
-    `ok`: acknowledged. `fail`: certainly not applied. `info`: indeterminate. `uncopied`: applied on one replica
-    only. `open`: still under way when the lines were read.
+    `ok`: acknowledged. `fail`: certainly not applied. `info`: indeterminate. `uncopied`: accepted, but on no
+    replica yet. `open`: still under way when the lines were read.
     """
 
     probe: str
@@ -48,8 +48,8 @@ class Attempt:
 
     @property
     def ok(self) -> bool:
-        """Whether the write or request was acknowledged."""
-        return self.outcome == "ok"
+        """Whether its client was served. The ledger asks more of a write: that its outcome is `ok`."""
+        return self.outcome in ("ok", "uncopied")
 
     @property
     def decided_from(self) -> float:

@@ -6,7 +6,7 @@ between, a failure that it did not at one moment in between. An outage therefore
 - has lasted at least from the end of the first failure to the start of the last one (nothing more is certain), and
 - at most from the start of the last success before it to the end of the first success after it that holds.
 
-A write that has connected counts from its statement on. Unknown and uncopied attempts are no successes: the client was
+A write that has connected counts from its statement on. Unknown attempts are no successes: the client was
 not told that it is done.
 """
 

@@ -26,17 +26,13 @@ from holdfast.profiles.stores import KINDS
 
 NAMESPACE = "holdfast"
 # What the strictest namespaces demand of each pod, and of each of its containers (Pod Security Standard "restricted").
-RESTRICTED_POD: Json = {
-    "runAsNonRoot": True,
-    "runAsUser": 10001,  # the user of the suite's own images
-    "runAsGroup": 10001,
-    "seccompProfile": {"type": "RuntimeDefault"},
-}
+RESTRICTED_POD: Json = Source().security()
 RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 _DIGEST = "holdfast.dev/digest"
 _ASKED = "holdfast.dev/asked-again"
 REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
 _EARLY = "looking up service account"  # a new namespace has none yet: its controller tries again
+_TAKEN_S = 3.0  # seconds in which a pod is made, scheduled and taken up by its kubelet
 _PULL_S = 90.0  # seconds in which a node tries several times to get an image: one failure may be chance
 # The kubelet's and the registries' words for what another try cannot change: name, route, credentials, policy.
 _NEVER_PULLED = re.compile(
@@ -61,6 +57,7 @@ class _Rollout:
     wanted: int = 1  # ready ones
     without: Sequence[str] = field(default_factory=tuple)  # nodes on which none is ready
     no_image: str = ""  # the kubelet's message, if no pod can pull the image
+    taken: bool = False  # whether a kubelet has taken up a pod of it, also of an older version
 
     def __str__(self) -> str:
         return f"{self.ready} of {self.wanted} ready" if self.pods else "no pod was made"
@@ -78,10 +75,11 @@ class Workload:
     packages: Sequence[str]  # that the code needs, by their names in the package index; they go with it
     store_file: str = ""  # a file that each kind of store may add to the code
 
-    def ensure(self, cluster: Cluster, source: Source, within: float) -> Sequence[str]:
+    def ensure(self, cluster: Cluster, source: Source, within: float, *, hasty: bool = False) -> Sequence[str]:
         """Installs or updates the workload if needed, and waits until it is Ready.
 
-        Returns the nodes without a Ready pod. Raises NotInstalled if it runs nowhere.
+        Returns the nodes without a Ready pod. Raises NotInstalled if it runs nowhere; if `hasty`, as soon as it is
+        clear that no node is starting it.
         """
         objects = self._objects(source)
         digest = _digest(objects)
@@ -101,6 +99,9 @@ class Workload:
                     f"The suite's {self.name} does not run, because no node can pull its image ({rollout.no_image})."
                 )
                 raise NotInstalled(f"{sentence} Name another one in the profile: observer.image.")
+            if hasty and passed > _TAKEN_S and not rollout.taken:
+                self._tell_refusal(cluster)
+                raise NotInstalled(f"no node starts the suite's {self.name} (kubectl -n {NAMESPACE} describe pods)")
             if not rollout.pods and passed > REFUSED_S:
                 self._tell_refusal(cluster)
             return rollout
@@ -120,7 +121,7 @@ class Workload:
         spec = workload["spec"]["template"]["spec"]
         for container in spec["containers"]:
             container["image"] = source.image or OWN_IMAGE
-        spec |= source.opening()
+        spec |= source.opening() | {"securityContext": source.security(volumes=True)}
         files = {file.name: file for file in (sorted(self.code.glob("*.py")) if self.code.is_dir() else [self.code])}
         if self.store_file:
             files |= {f"{module}.py": file for module, file in KINDS.beside(self.store_file).items()}
@@ -156,7 +157,8 @@ class Workload:
         # The pod of a node that is off, unreachable or removed is counted for minutes, and never ready.
         lost = {*machines, *(pod["spec"].get("nodeName", "") for pod in there)} - {"", *filter(machines.get, machines)}
         wanted = int(status.get("desiredNumberScheduled", 0)) - len(lost)
-        return _Rollout(len(pods), len(at_work), wanted, sorted(machines.keys() - at_work), _no_image(pods))
+        taken = any(pod.get("status", {}).get("startTime") for pod in there)
+        return _Rollout(len(pods), len(at_work), wanted, sorted(machines.keys() - at_work), _no_image(pods), taken)
 
     def _tell_refusal(self, cluster: Cluster) -> None:
         """Raises NotInstalled with the API server's message if it rejects the pods."""

@@ -17,7 +17,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.workloads import not_started
 from holdfast.observer.attempts import Attempt, lateness
-from holdfast.observer.install import NAMESPACE, RESTRICTED, RESTRICTED_POD, why_refused
+from holdfast.observer.install import NAMESPACE, RESTRICTED, why_refused
 from holdfast.observer.verdicts import Verdict
 from holdfast.profiles.observer import Source
 
@@ -200,7 +200,7 @@ class LoadRun:
             "automountServiceAccountToken": False,
             "enableServiceLinks": False,
             "terminationGracePeriodSeconds": 2,
-            "securityContext": RESTRICTED_POD,
+            "securityContext": self._generator.source.security(),
             "containers": [container],
         }
         return {

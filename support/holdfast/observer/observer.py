@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import secrets
@@ -28,6 +29,7 @@ __all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "SqlAnswer"]
 _PORT = 8088
 _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
 _LATELY_S = 1.0  # seconds for which an agent counts as ready: Kubernetes itself knows it no sooner
+_PROXY_S = 3.0  # seconds for a first answer through the pod proxy; a firewall drops the packets
 _HERE = Path(__file__).parent
 _ROLE = "holdfast.dev/role=observer"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
@@ -88,13 +90,26 @@ class Observer:
     def __init__(self, cluster: Cluster, run: str = "run") -> None:
         self._cluster, self._run = cluster, run
         self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
+        self._forwarded = False  # whether the agents are reached by port-forward
 
-    def ensure(self, source: Source, within: float) -> Sequence[str]:
+    def ensure(self, source: Source, within: float, *, hasty: bool = False) -> Sequence[str]:
         """Installs or updates the agents and waits until one is ready on every node that is.
 
         Returns the nodes without one. Raises NotInstalled, ApiError.
         """
-        return WORKLOAD.ensure(self._cluster, source, within)
+        without = WORKLOAD.ensure(self._cluster, source, within, hasty=hasty)
+        self._choose_way()
+        return without
+
+    def _choose_way(self) -> None:
+        """The API server of a managed cluster often reaches only the kubelets' port, and those of webhooks."""
+        pods = self._pods()
+        for node in self._in_order(pods)[:1]:
+            for forwarded in (False, True):
+                with contextlib.suppress(ObserverError):
+                    Agent(self._cluster, node, pods[node], forwarded=forwarded).call("GET", "clock", None, _PROXY_S)
+                    self._forwarded = forwarded
+                    return
 
     def nodes(self) -> list[str]:
         """Nodes with a ready agent; those of the control plane, which no fault hits, come first."""
@@ -142,11 +157,12 @@ class Observer:
         statement: str,
         params: Sequence[Any] = (),
         *,
+        tls: Mapping[str, str] | None = None,
         within: float = 5.0,
         node: str | None = None,
     ) -> SqlAnswer:
         """One statement on a new connection with autocommit; refusals and silence are answers with `error`."""
-        account = {"host": host, "port": port, "user": user, "password": password, "database": database}
+        account = {"host": host, "port": port, "user": user, "password": password, "database": database, "tls": tls}
         question = {"kind": "sql", **account, "statement": statement, "params": [_plain(value) for value in params]}
         told = self._ask(question, within, node)
         return SqlAnswer(
@@ -160,14 +176,15 @@ class Observer:
         password: str,
         commands: Sequence[Sequence[str]],
         *,
+        login: Mapping[str, Any] | None = None,
         within: float = 5.0,
         node: str | None = None,
     ) -> list[Any]:
-        """The answers to commands on one new connection, in order.
+        """The answers to commands on one new connection, in order. `login`: see `Login` in agent/resp.py.
 
         Raises RespError for a refusal, ObserverError when the server cannot be reached or does not answer.
         """
-        question = {"kind": "redis", "host": host, "port": port, "password": password}
+        question = {"kind": "redis", "host": host, "port": port, "password": password, **(login or {})}
         told = self._ask({**question, "commands": [list(words) for words in commands]}, within, node)
         if told["error"]:
             raise RespError(told["error"]) if told.get("refused") else ObserverError(f"{host}: {told['error']}")
@@ -216,7 +233,7 @@ class Observer:
         wanted = node or next(iter(self._in_order(pods)), "")
         if wanted not in pods:
             raise ObserverError(f"no agent of the observer is ready on {wanted or 'any node'}")
-        return Agent(self._cluster, wanted, pods[wanted])
+        return Agent(self._cluster, wanted, pods[wanted], forwarded=self._forwarded)
 
     def _in_order(self, machines: Collection[str]) -> list[str]:
         return sorted(machines, key=lambda node: (node not in self._control_plane, node))
@@ -238,9 +255,9 @@ class Observer:
 class Agent:
     """One agent, reached through the API server."""
 
-    def __init__(self, cluster: Cluster, node: str, pod: str) -> None:
+    def __init__(self, cluster: Cluster, node: str, pod: str, *, forwarded: bool = False) -> None:
         self.node = node
-        self._cluster, self._pod = cluster, pod
+        self._cluster, self._pod, self._forwarded = cluster, pod, forwarded
 
     def call(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> dict[str, Any]:
         """One exchange of JSON. Raises ObserverError."""
@@ -256,8 +273,9 @@ class Agent:
         return read_clock(lambda: float(self.call("GET", "clock", None, _TRAVEL_S)["now"]), time.monotonic)
 
     def _send(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> bytes:
+        send = self._cluster.forward if self._forwarded else self._cluster.proxy
         try:
-            status, answer = self._cluster.proxy(NAMESPACE, self._pod, _PORT, method, path, body, within)
+            status, answer = send(NAMESPACE, self._pod, _PORT, method, path, body, within)
         except ApiError as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
         if status >= 300:  # the agent answers 200 and 201 only, when it could do what was asked

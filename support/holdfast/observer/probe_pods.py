@@ -16,7 +16,7 @@ from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.workloads import is_ready, not_started
-from holdfast.observer.install import NAMESPACE, RESTRICTED, RESTRICTED_POD
+from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.profiles.observer import Source
 
 _READY_S = 60.0  # seconds until a small pod runs whose image is there; usually two
@@ -157,7 +157,7 @@ def _pod(source: Source) -> Json:
         "terminationGracePeriodSeconds": 0,
         "activeDeadlineSeconds": LIFE_S,
         "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},
-        "securityContext": RESTRICTED_POD,
+        "securityContext": source.security(),
         "containers": [container],
         **source.opening(),
     }

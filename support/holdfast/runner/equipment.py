@@ -16,6 +16,7 @@ from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.lease import RunLease
 from holdfast.kube import ApiError, Cluster
+from holdfast.kube.rollouts import why_not_released
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, Source
@@ -23,6 +24,9 @@ from holdfast.report.attach import attach_text
 from holdfast.scenario.suite import FaultSession
 
 IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster
+
+
+_OPENSHIFT = "security.openshift.io/v1"  # whose restricted SCC refuses a user id outside the range of the namespace
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,13 +53,15 @@ class LeasedFaultSession:
         self.lease.release()
 
 
-def source_of_pods(profiles: Iterable[Profile], platform: ClusterProvider) -> Source:
+def source_of_pods(profiles: Iterable[Profile], platform: ClusterProvider, cluster: Cluster | None = None) -> Source:
     """Where the suite's own pods come from, which all profiles of a run share. Raises Refusal when they differ."""
     named = {profile.observer for profile in profiles}
     if len(named) > 1:
         sentence = "The profiles say differently where the observer comes from, and there is only one of it."
         raise Refusal(sentence, "Let `observer` be the same in all of them.", ExitCode.USAGE)
     source, usual = named.pop(), PUBLIC_IMAGE if platform.name == EXISTING else OWN_IMAGE
+    if "user" not in source.model_fields_set and cluster and cluster.serves(_OPENSHIFT):
+        source = source.model_copy(update={"user": 0})
     return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or usual})
 
 
@@ -78,7 +84,9 @@ def open_fault_session(
     guards, lease = guards_of(cluster, profile, run), RunLease(cluster, run)
     guards.check_place(profile.cluster.namespace)
     lease.refuse_beside_another()
-    janitor.ensure(cluster, profile.observer, profile.cluster.namespace, limits.observer_ready, machines=machines)
+    home, serving = profile.cluster.namespace, (name for site in profile.web.values() for name in site.workloads)
+    released = {part.kind for part in map(profile.entry, serving) if not why_not_released(cluster, home, part)}
+    janitor.ensure(cluster, profile.observer, home, limits.observer_ready, machines=machines, released=released)
     lease.acquire()
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.remember(cluster, "nothing yet", None, run)

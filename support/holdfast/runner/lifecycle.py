@@ -86,7 +86,7 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     profiles = choice.settle_profiles(where)
     limits = Limits().scaled(settings.patience)
     cluster = where.connect(limits.connect)
-    source = source_of_pods(profiles.values(), where.platform)
+    source = source_of_pods(profiles.values(), where.platform, cluster)
     observer = Lazy(lambda: install_observer(cluster, source, limits, settings.run))
     suites, tags = {}, _tags_by_profile(features, profiles, config)
     for name, chosen in tags.items():

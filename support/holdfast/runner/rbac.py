@@ -20,7 +20,7 @@ from holdfast.runner.subjects import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")
 ALWAYS = "look"
-_WELCOME = ("metrics", "causes")  # always granted, and demanded only where a scenario needs it
+_WELCOME = ("metrics", "causes", "forwarding")  # always granted, and demanded only where a scenario needs it
 # Tags of scenarios -> the use of the table that they need beyond it.
 _USES = {
     "disruptive": "faults",
@@ -117,7 +117,7 @@ def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "") ->
 def _granted(chosen: Iterable[str]) -> list[str]:
     """With the uses that no run demands before it begins."""
     found = [*chosen, *_WELCOME]
-    return [*found, "crashes"] if "faults" in found else found
+    return [*found, "crashes", "rollouts"] if "faults" in found else found
 
 
 @cache
@@ -131,6 +131,7 @@ def _places(profile: Profile) -> dict[str, str | None]:
     home = profile.cluster.namespace
     places: dict[str, str | None] = {"cluster": None, "system": home, "own": NAMESPACE}
     places |= {section: home for section in ("web", "quota") if getattr(profile, section)}
+    places |= {"daemonsets": home} if any(one.daemonset for one in profile.entries.values()) else {}
     places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
     places |= {"web_anywhere": None} if profile.web else {}
     places |= {"clusters": None} if profile.own.get("clusters") else {}

@@ -1,7 +1,7 @@
 # What the suite asks of a cluster: `holdfast rights` prints it as roles, a run asks for it before it
 # begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
 # Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's;
-# `web` and `quota` are `system` again, for a profile that has such a section; `pull_secret` and
+# `web`, `quota` and `daemonsets` are `system` again, for a profile that has such a thing; `pull_secret` and
 # `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `web_anywhere` and `clusters` are
 # `cluster` again, for a website and for a system that is given namespaces as its clusters.
 # A store adds what it needs itself: `rbac()` of its section.
@@ -18,6 +18,8 @@ look:  # every run: read the system, ask it from inside, bring the observer
     create: [pods/exec]
   web:
     list: [ingresses]
+  daemonsets:
+    get: [daemonsets]
   quota:
     list: [resourcequotas, limitranges]
     create delete: [pods]  # an instance that is never run, to see what the quota refuses
@@ -34,9 +36,15 @@ metrics:  # scenarios tagged @needs.metrics; without it the report of all others
   system:
     list: [podmetrics]
 
-causes:  # never demanded: without it an IngressClass that no controller serves is only suspected
+causes:  # never demanded: without it an IngressClass that no controller serves is only suspected, and only Ingresses are read
   web_anywhere:
     list: [ingressclasses]
+  web:
+    list: [httproutes, ingressroutes, routes]
+
+forwarding:  # never demanded: the way to the observer where the API server reaches no pod port
+  own:
+    get create: [pods/portforward]
 
 faults:  # scenarios tagged @disruptive or @destructive
   system:
@@ -51,6 +59,10 @@ faults:  # scenarios tagged @disruptive or @destructive
     get create patch delete: [jobs, secrets]  # the load
     list: [jobs]  # as the janitor may: nobody can give away what he has not
     get: [pods/log]
+
+rollouts:  # printed with `faults`. Without it, only the release of a DaemonSet is skipped
+  daemonsets:
+    patch: [daemonsets]
 
 crashes:  # printed with `faults`. Without it, only a crash that no shell in the container can deliver is skipped
   system:

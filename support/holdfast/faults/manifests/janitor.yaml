@@ -49,8 +49,6 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               preference: {matchExpressions: [{key: node-role.kubernetes.io/control-plane, operator: Exists}]}
-      securityContext:
-        {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: janitor
           image: holdfast/observer:1

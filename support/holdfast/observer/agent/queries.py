@@ -13,7 +13,7 @@ from typing import Any
 import psycopg
 
 from . import certificates, decoy, grpc
-from .resp import Redis, Refused
+from .resp import Login, Redis, Refused
 from .runs import now
 from .sql import Account, Connection, Late
 from .web import Reply, exchange
@@ -83,9 +83,7 @@ async def _several(question: Mapping[str, Any], within: float) -> Answer:
 
 
 async def _sql(question: Mapping[str, Any], within: float) -> Answer:
-    names = ("user", "password", "database")
-    account = Account(str(question["host"]), int(question["port"]), *(str(question[name]) for name in names))
-    end = now() + within
+    account, end = Account.of(question), now() + within
     try:
         connection = await Connection.open(account, within * _CONNECT_SHARE, within)
     except (psycopg.Error, OSError) as error:
@@ -103,9 +101,7 @@ async def _redis(question: Mapping[str, Any], within: float) -> Answer:
     answers: list[Any] = []
     try:
         async with asyncio.timeout(within):
-            connection = await Redis.connect(
-                str(question["host"]), int(question["port"]), str(question.get("password", ""))
-            )
+            connection = await Redis.connect(str(question["host"]), int(question["port"]), Login.of(question))
             try:
                 for words in question["commands"]:
                     answers.append(await _one(connection, [str(word) for word in words]))

@@ -3,8 +3,31 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
+
+from .tls import Tls, calling
+
+Place = tuple[str, int]  # host and port
+
+_HEAD_START_S = 0.1  # of a server before the next is asked, too: one that is well answers from memory
+_ANSWER_S = 1.0
+_NO_PASSWORD = ("without any password configured", "no password is set")
+
+
+@dataclass(frozen=True, slots=True)
+class Login:
+    """How to sign in."""
+
+    password: str = ""
+    user: str = ""
+    tls: Tls | None = None
+    optional: bool = False  # whether the server may want no password
+
+    @classmethod
+    def of(cls, told: Mapping[str, Any]) -> Login:
+        return cls(told.get("password", ""), told.get("user", ""), told.get("tls"), bool(told.get("optional")))
 
 
 class Refused(Exception):
@@ -23,15 +46,17 @@ class Redis:
         self._reader, self._writer = reader, writer
 
     @classmethod
-    async def connect(cls, host: str, port: int, password: str) -> Redis:
-        """Connects, and sends AUTH unless the password is empty."""
-        connection = cls(*await asyncio.open_connection(host, port))
+    async def connect(cls, host: str, port: int, login: Login) -> Redis:
+        """Connects, and sends AUTH unless user and password are empty."""
+        secure = None if login.tls is None else calling(login.tls)
+        connection = cls(*await asyncio.open_connection(host, port, ssl=secure))
         try:
-            if password:
-                await connection.ask("AUTH", password)
-        except BaseException:
-            connection.close()
-            raise
+            if login.password or login.user:
+                await connection.ask("AUTH", *([login.user] if login.user else []), login.password)
+        except BaseException as error:
+            if not (login.optional and any(words in str(error) for words in _NO_PASSWORD)):
+                connection.close()
+                raise
         return connection
 
     async def ask(self, *words: str) -> Any:
@@ -82,25 +107,38 @@ def address_of(text: str, default_port: int) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-async def sentinel_master(watchers: Sequence[str], first: int, name: str, password: str) -> tuple[str, int]:
-    """Asks the Sentinels for the master's address, from index `first` on. Raises OSError if none answers.
+async def first_to_name(
+    servers: Sequence[Place], login: Login, ask: Callable[[Redis, str], Awaitable[Place]], nobody: str
+) -> Place:
+    """The first master that one of these servers names, asked in order. Raises OSError, which begins with `nobody`.
 
-    `password` is the Sentinels' own; most have none.
+    A silent one holds the others up for a moment only: how long a client waits for it is not the platform's doing.
     """
-    errors = []
-    for step in range(len(watchers)):
-        host, port = address_of(watchers[(first + step) % len(watchers)], 26379)  # 26379: Sentinel's port
-        try:
-            async with asyncio.timeout(1.0):  # a Sentinel answers from memory; a dead one must not eat the attempt
-                connection = await Redis.connect(host, port, password)
+
+    async def one(host: str, port: int) -> Place:
+        async with asyncio.timeout(_ANSWER_S):
+            connection = await Redis.connect(host, port, login)
+            try:
+                return await ask(connection, host)
+            finally:
+                connection.close()
+
+    waiting, errors = list(servers), []
+    asked: dict[asyncio.Task[Place], str] = {}
+    try:
+        while waiting or asked:
+            if waiting:
+                host, port = waiting.pop(0)
+                asked[asyncio.create_task(one(host, port))] = host
+            patience = _HEAD_START_S if waiting else None
+            for task in (await asyncio.wait(asked, timeout=patience, return_when=asyncio.FIRST_COMPLETED))[0]:
+                host = asked.pop(task)
                 try:
-                    told = await connection.ask("SENTINEL", "get-master-addr-by-name", name)
-                finally:
-                    connection.close()
-        except (OSError, EOFError, TimeoutError, Refused) as error:
-            errors.append(f"{host}: {str(error) or 'time is over'}")
-            continue
-        if told:
-            return str(told[0]), int(told[1])
-        errors.append(f"{host}: knows no {name}")
-    raise OSError("no Sentinel names a master: " + "; ".join(errors))
+                    return task.result()
+                except (OSError, EOFError, Refused) as error:
+                    errors.append(f"{host}: {str(error) or 'time is over'}")
+    finally:
+        for task in asked:
+            if not task.cancel():
+                task.exception()  # looked at, so that asyncio does not complain about it
+    raise OSError(f"{nobody}: {'; '.join(errors)}")

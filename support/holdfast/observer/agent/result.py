@@ -24,6 +24,7 @@ class Result:
     facts: Mapping[str, str] = field(default_factory=dict)  # what was confirmed, to be compared with what is stored
     start: float = 0.0  # when it really began, if that was not told before
     sent: float = 0.0  # when the statement went out, where connecting came first and had succeeded
+    end: float = 0.0  # when its client was served, where the attempt went on after that
 
     def line(self) -> dict[str, Any]:
         """The non-empty fields, for one JSON line."""
@@ -36,6 +37,7 @@ class Result:
             "instance": self.instance,
             "start": self.start,
             "sent": self.sent,
+            "end": self.end,
             "facts": dict(self.facts),
         }
         return {name: value for name, value in told.items() if value}

@@ -159,8 +159,8 @@ class Run:
             self._pace.throttled(planned, now())
             self._journal.write("throttled", **which, rates=self._rates())
             return
-        self._journal.write("outcome", **which, end=now(), **result.line())
-        if result.outcome == "ok":
+        self._journal.write("outcome", **which, **{"end": now(), **result.line()})
+        if result.outcome in ("ok", "uncopied"):
             self._pace.served((probe.name, extra), planned, now())
         else:
             self._pace.failed(planned, now())

@@ -6,13 +6,18 @@ import asyncio
 import contextlib
 import os
 import socket
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 import psycopg
 
+from .tls import Tls, file_of
+
 _CUT_GRACE_S = 1.0  # until a cut connection's task has noticed; it is woken by the end of its socket at once
+# Servers that refuse options in the startup packet, as PgBouncer does. They get no statement_timeout: a SET would
+# stay on a pooled connection, for the application to inherit.
+_POOLERS: set[tuple[str, int]] = set()
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +29,13 @@ class Account:
     user: str
     password: str
     database: str
+    tls: Tls | None = None  # None: TLS where the server offers it
+
+    @classmethod
+    def of(cls, told: Mapping[str, Any]) -> Account:
+        """From a question or a plan. Raises KeyError."""
+        user, password, database = (str(told[name]) for name in ("user", "password", "database"))
+        return cls(str(told["host"]), int(told["port"]), user, password, database, told.get("tls"))
 
 
 class Late(Exception):
@@ -39,22 +51,16 @@ class Connection:
     @classmethod
     async def open(cls, account: Account, within: float, statement_s: float) -> Connection:
         """A new connection. Raises psycopg.Error, OSError or TimeoutError; nothing was sent to be applied then."""
+        place = (account.host, account.port)
         async with asyncio.timeout(within):  # libpq's own connect_timeout would make 2 s of anything shorter
-            raw = await psycopg.AsyncConnection.connect(
-                host=account.host,
-                port=account.port,
-                user=account.user,
-                password=account.password,
-                dbname=account.database,
-                autocommit=True,
-                prepare_threshold=None,
-                sslmode="prefer",
-                gssencmode="disable",
-                client_encoding="utf8",  # from a database in SQL_ASCII, text would come as bytes
-                application_name="holdfast-observer",
-                options=f"-c statement_timeout={int(statement_s * 1000)}",  # milliseconds
-            )
-        return cls(raw)
+            if place not in _POOLERS:
+                try:
+                    return cls(await _connect(account, f"-c statement_timeout={int(statement_s * 1000)}"))  # in ms
+                except psycopg.OperationalError as error:
+                    if "unsupported startup parameter" not in str(error):
+                        raise
+                    _POOLERS.add(place)
+            return cls(await _connect(account, None))
 
     async def ask(
         self, statement: str, params: Sequence[Any], within: float
@@ -68,7 +74,7 @@ class Connection:
         return task.result()
 
     async def _run(self, statement: str, params: Sequence[Any]) -> tuple[list[str], list[tuple[Any, ...]]]:
-        # Without parameters a percent authenticate the statement is a percent sign.
+        # Without parameters a percent sign in the statement is a percent sign.
         cursor = await self._raw.execute(statement.encode(), tuple(params) or None)
         if cursor.description is None:
             return [], []
@@ -89,3 +95,23 @@ class Connection:
 
     def close(self) -> None:
         self._raw.pgconn.finish()
+
+
+async def _connect(account: Account, options: str | None) -> psycopg.AsyncConnection[tuple[Any, ...]]:
+    shown = file_of(account.tls or {}) or None
+    return await psycopg.AsyncConnection.connect(
+        host=account.host,
+        port=account.port,
+        user=account.user,
+        password=account.password,
+        dbname=account.database,
+        autocommit=True,
+        prepare_threshold=None,
+        sslmode="prefer" if account.tls is None else "require",
+        sslcert=shown,
+        sslkey=shown,
+        gssencmode="disable",
+        client_encoding="utf8",  # from a database in SQL_ASCII, text would come as bytes
+        application_name="holdfast-observer",
+        options=options,
+    )

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from pathlib import Path
 from tempfile import NamedTemporaryFile
+from typing import IO
 
 Tls = Mapping[str, str]  # texts in PEM, and the name; each may be missing
 _KEPT = 32  # contexts: making one takes longer than a request, and a run has a handful of identities
@@ -23,6 +24,20 @@ def serving(told: Tls) -> ssl.SSLContext:
     return _showing(ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), told["certificate"], told["key"])
 
 
+def file_of(told: Tls) -> str:
+    """A file with the certificate and its key, for libpq; empty when there is none to present."""
+    return _file(told["certificate"], told["key"]).name if told.get("certificate") else ""
+
+
+@lru_cache(_KEPT)
+def _file(certificate: str, key: str) -> IO[str]:
+    """Only this user may read it, and it goes when it is no longer referred to."""
+    file = NamedTemporaryFile("w", dir=_MEMORY if _MEMORY.is_dir() else None)  # noqa: SIM115
+    file.write(f"{certificate}\n{key}")
+    file.flush()
+    return file
+
+
 @lru_cache(_KEPT)
 def _calling(certificate: str, key: str, authority: str) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -34,8 +49,5 @@ def _calling(certificate: str, key: str, authority: str) -> ssl.SSLContext:
 
 
 def _showing(context: ssl.SSLContext, certificate: str, key: str) -> ssl.SSLContext:
-    with NamedTemporaryFile("w", dir=_MEMORY if _MEMORY.is_dir() else None) as file:
-        file.write(f"{certificate}\n{key}")
-        file.flush()
-        context.load_cert_chain(file.name)
+    context.load_cert_chain(_file(certificate, key).name)
     return context

@@ -108,7 +108,7 @@ def _idle(kept: deque[Line] | None) -> Line | None:
 
 
 def _head(method: str, path: str, host: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
-    told = {"host": host, "accept": "application/json", "connection": "close"}
+    told = {"host": host, "user-agent": "holdfast", "accept": "application/json", "connection": "close"}
     told |= {name.lower(): value for name, value in headers.items()}
     if body is not None:
         told["content-length"] = str(len(body))
@@ -142,7 +142,7 @@ async def read_body(reader: asyncio.StreamReader, headers: Mapping[str, str], *,
             if not 0 <= length <= LONGEST_BODY:
                 raise BadHttp(f"a body of {length} bytes")
             return await reader.readexactly(length)
-        return await reader.read(LONGEST_BODY) if until_end else b""
+        return await _rest(reader) if until_end else b""
     except asyncio.IncompleteReadError as error:
         raise EOFError("the line was cut in the middle of the answer") from error
 
@@ -159,6 +159,15 @@ async def _reply(reader: asyncio.StreamReader, method: str) -> Reply:
     if method == "HEAD" or status in (204, 304):  # these have no body whatever the headers say
         return Reply(status, headers)
     return Reply(status, headers, await read_body(reader, headers, until_end=True))
+
+
+async def _rest(reader: asyncio.StreamReader) -> bytes:
+    whole = bytearray()
+    while piece := await reader.read(LONGEST_BODY):
+        whole += piece
+        if len(whole) > LONGEST_BODY:
+            raise BadHttp("a body without end")
+    return bytes(whole)
 
 
 async def _chunks(reader: asyncio.StreamReader) -> bytes:

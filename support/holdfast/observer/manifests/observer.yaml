@@ -33,8 +33,6 @@ spec:
       dnsConfig:
         # A name server that was lost with a node answers nothing: ask the next one after a second.
         options: [{name: ndots, value: "2"}, {name: timeout, value: "1"}, {name: attempts, value: "2"}]
-      securityContext:
-        {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: observer
           image: holdfast/observer:1

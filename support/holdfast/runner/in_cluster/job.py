@@ -61,7 +61,7 @@ class Job:
         body["metadata"]["name"], pod = self.name, body["spec"]["template"]["spec"]
         code = {"name": _AGENT, "value": (here / "agent.py").read_text(encoding="utf-8")}
         pod["containers"][0] |= {"image": source.image, "command": _PYTHON, "env": [code]}
-        pod |= source.opening()
+        pod |= source.opening() | {"securityContext": source.security(volumes=True)}
         self.cluster.create("jobs", body, NAMESPACE)
         try:
             yield

@@ -18,8 +18,6 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120  # to repair what the scenario has broken
       nodeSelector: {kubernetes.io/os: linux}
-      securityContext:
-        {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: suite
           imagePullPolicy: IfNotPresent

@@ -53,7 +53,7 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
     """
     cluster, profiles = where.connect(), choice.settle_profiles(where)
     refuse_without_rights(cluster)
-    source = source_of_pods(profiles.values(), where.platform)
+    source = source_of_pods(profiles.values(), where.platform, cluster)
     job = Job(cluster, f"suite-{environment['HOLDFAST_RUN']}")
     variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP") if name in os.environ}
     variables |= {SEED_VARIABLE: str(seed_from()), IMAGE_VARIABLE: source.image, **environment}

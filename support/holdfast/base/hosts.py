@@ -1,0 +1,12 @@
+"""Hosts as they stand in URLs and before ports."""
+
+from __future__ import annotations
+
+
+def bracketed(host: str) -> str:
+    """An IPv6 address in brackets; any other host, also one with a port, as it is."""
+    return f"[{host}]" if host.count(":") > 1 and not host.startswith("[") else host
+
+
+def with_port(host: str, port: int) -> str:
+    return f"{bracketed(host)}:{port}"
