@@ -1,3 +1,4 @@
+@needs.rollout
 Feature: New versions of a website
 
   A new version takes the place of the old one while customers are there. They must

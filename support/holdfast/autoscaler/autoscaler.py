@@ -233,8 +233,10 @@ def must_have(use: Mapping[str, float], request: float, agreed: Autoscaler, size
 
 
 def requested_cores(system: Installation) -> float:
-    """The CPU request of one application pod in cores, summed over its containers."""
-    part = system.profile.entry(growing(system.profile))
-    spec = system.cluster.get("deployments", part.name, system.namespace)["spec"]["template"]["spec"]
-    asked = [entry.get("resources", {}).get("requests", {}).get(CPU, "0") for entry in spec["containers"]]
-    return sum(quantity(text) for text in asked)
+    """The CPU request of one pod in cores, as the HPA sums it: with injected and native sidecars."""
+    name = growing(system.profile)
+    pods = [body for body in system.parts.bodies(name) if "deletionTimestamp" not in body["metadata"]]
+    spec = (pods[0] if pods else system.parts.objects(name)[0]["spec"]["template"])["spec"]
+    sidecars = [one for one in spec.get("initContainers", []) if one.get("restartPolicy") == "Always"]
+    asked = [one.get("resources", {}).get("requests", {}).get(CPU) for one in (spec, *spec["containers"], *sidecars)]
+    return quantity(asked[0]) if asked[0] else sum(quantity(text or "0") for text in asked)

@@ -10,6 +10,7 @@ from itertools import pairwise
 from holdfast.autoscaler.autoscaler import NO_METRICS, growing, needed, read_pod_metrics
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import Json
+from holdfast.kube.workloads import objects_of
 from holdfast.scenario.installation import Installation
 
 _ANSWER_S = 1.0  # seconds for one answer of a pod that has just come into service
@@ -47,8 +48,7 @@ class Sampler:
         """One more sample. Raises ApiError when the cluster does not answer."""
         system = self._system
         name = growing(system.profile)
-        part = system.profile.entry(name)
-        workload = system.cluster.get("deployments", part.name, system.namespace)
+        workload = objects_of(system.cluster, system.namespace, system.profile.entry(name))[0]
         pods = [pod for pod in system.parts.pods(name) if not pod.leaving]
         figures = read_pod_metrics(system)
         silent = {pod.name: trouble for pod in pods if pod.ready and (trouble := self._trouble(pod.name, pod.ip))}

@@ -11,6 +11,7 @@ from typing import ClassVar
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.kube import Json, NotFound
+from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.inspection_results import Agreement
@@ -153,7 +154,7 @@ def read_secrets(system: Installation) -> Kept:
 def _required(system: Installation) -> Iterator[tuple[str, str]]:
     for part in system.profile.entries.values():
         try:
-            body = system.cluster.get(f"{part.kind.lower()}s", part.name, system.namespace)
+            body = objects_of(system.cluster, system.namespace, part)[0]
         except NotFound:
             continue
         for reference in references(body["spec"]["template"]["spec"]).values():

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Protocol
 
 from holdfast.kube.client import Cluster
+from holdfast.kube.errors import error_for
 from holdfast.kube.kinds import Json
 
 _FINISHED = ("Succeeded", "Failed")  # an evicted pod has failed
@@ -19,7 +20,7 @@ _STEADY = timedelta(minutes=10)
 
 
 class Workload(Protocol):
-    """A Deployment, StatefulSet or DaemonSet, as a part of a profile names it."""
+    """One or more Deployments, StatefulSets or DaemonSets, or another owner of pods, as a profile names them."""
 
     @property
     def kind(self) -> str:
@@ -27,7 +28,15 @@ class Workload(Protocol):
 
     @property
     def name(self) -> str:
-        """Its name."""
+        """The first of its names."""
+
+    @property
+    def names(self) -> Sequence[str]:
+        """The names of all its objects."""
+
+    @property
+    def owner(self) -> str:
+        """<Kind>/<name> where holdfast does not know the kind, and reads only what it owns; else empty."""
 
     @property
     def selector(self) -> str:
@@ -37,15 +46,35 @@ class Workload(Protocol):
 def instances(cluster: Cluster, namespace: str, workload: Workload) -> list[Json]:
     """The unfinished pods that a workload owns, including terminating ones."""
     pods = cluster.list("pods", namespace, workload.selector)
-    if workload.kind != "Deployment":
-        return _owned(pods, workload.kind, [workload.name])
-    sets = replica_sets(cluster, namespace, workload)
-    return _owned(pods, "ReplicaSet", [body["metadata"]["name"] for body in sets])
+    sets = replica_sets(cluster, namespace, workload) if workload.kind == "Deployment" or workload.owner else []
+    through = _owned(pods, "ReplicaSet", [body["metadata"]["name"] for body in sets])
+    return [*through, *_owned(pods, workload.kind, workload.names)]
+
+
+def objects_of(cluster: Cluster, namespace: str, workload: Workload) -> list[Json]:
+    """The objects that have its pod template and its replicas. Raises NotFound.
+
+    Of an unknown kind those are its ReplicaSets, the newest first, or a stand-in that is made from its pods.
+    """
+    if not workload.owner:
+        return [cluster.get(f"{workload.kind.lower()}s", name, namespace) for name in workload.names]
+    sets = sorted(replica_sets(cluster, namespace, workload), key=lambda one: one["metadata"]["creationTimestamp"])
+    if sets:
+        return [one for one in reversed(sets) if one["spec"].get("replicas")] or sets[-1:]
+    if not (pods := instances(cluster, namespace, workload)):
+        raise error_for(404, "NotFound", f"{workload.owner} owns no pod and no ReplicaSet")
+    return [{"metadata": pods[0]["metadata"], "spec": {"replicas": len(pods), "template": pods[0]}}]
+
+
+def desired_of(body: Json) -> int:
+    """The pods that an object is to have: an operator calls them instances, and a DaemonSet has one for each node."""
+    spec, on_nodes = body["spec"], body.get("status", {}).get("desiredNumberScheduled", 1)
+    return int(spec.get("replicas", spec.get("instances", on_nodes)))
 
 
 def replica_sets(cluster: Cluster, namespace: str, deployment: Workload) -> list[Json]:
     """The ReplicaSets through which a Deployment owns its pods, one for each revision."""
-    return _owned(cluster.list("replicasets", namespace, deployment.selector), "Deployment", [deployment.name])
+    return _owned(cluster.list("replicasets", namespace, deployment.selector), deployment.kind, deployment.names)
 
 
 def _owned(bodies: list[Json], kind: str, names: Collection[str]) -> list[Json]:
@@ -144,8 +173,8 @@ def _explain(reason: str, message: str) -> str:
     return f"cannot start: {reason} {message[:_SHORT]}".strip()
 
 
-def is_on_claim(pod: Json, container: str, directory: str) -> bool:
-    """Whether the mount that holds a directory of a container belongs to a claim."""
+def mount_under(pod: Json, container: str, directory: str) -> Json | None:
+    """The volume mount that holds a directory of a container; None when that is in the image."""
     mounts = [
         mount
         for one in pod["spec"]["containers"]
@@ -153,7 +182,10 @@ def is_on_claim(pod: Json, container: str, directory: str) -> bool:
         for mount in one.get("volumeMounts", [])
         if f"{directory}/".startswith(f"{mount['mountPath'].rstrip('/')}/")
     ]
-    if not mounts:
-        return False
-    nearest = max(mounts, key=lambda mount: len(mount["mountPath"]))
-    return nearest["name"] in claims_of(pod)
+    return max(mounts, key=lambda mount: len(mount["mountPath"]), default=None)
+
+
+def is_on_claim(pod: Json, container: str, directory: str) -> bool:
+    """Whether the mount that holds a directory of a container belongs to a claim."""
+    mount = mount_under(pod, container, directory)
+    return mount is not None and mount["name"] in claims_of(pod)

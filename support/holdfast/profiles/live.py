@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, TypeVar
 
 from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube.selectors import as_text, of_all
+from holdfast.kube.workloads import objects_of
 from holdfast.profiles.model import Profile, Workload
 from holdfast.profiles.stores import KINDS, StoreSection
 
@@ -32,23 +35,23 @@ def _complete(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
         changes |= {"selector": entry.selector or made.selector, "container": entry.container or made.container}
     elif not (entry.selector and entry.container):
         try:
-            spec = cluster.get(f"{entry.kind.lower()}s", entry.name, namespace)["spec"]
+            specs = [body["spec"] for body in objects_of(cluster, namespace, entry)]
         except NotFound:
-            spec = {}
-        changes["selector"] = entry.selector or _selector(spec)
-        changes["container"] = entry.container or _container(spec, entry.port)
+            specs = []
+        changes["selector"] = entry.selector or _selector(entry, specs)
+        changes["container"] = entry.container or _container(next(iter(specs), {}), entry.port)
     return entry.model_copy(update=changes)
 
 
-def _selector(spec: Json) -> str:
-    """As `kubectl get pods -l` takes it."""
-    selector = spec.get("selector", {})
-    terms = [f"{key}={value}" for key, value in (selector.get("matchLabels") or {}).items()]
-    for one in selector.get("matchExpressions") or []:
-        values = ",".join(one.get("values", []))
-        forms = {"In": f"{one['key']} in ({values})", "NotIn": f"{one['key']} notin ({values})", "Exists": one["key"]}
-        terms.append(forms.get(one["operator"], f"!{one['key']}"))  # the fourth: DoesNotExist
-    return ",".join(terms) or _NOBODY
+def _selector(entry: Workload, specs: Sequence[Json]) -> str:
+    """It may match more than the entry's pods, which are known by their owners."""
+    if not specs:
+        return _NOBODY
+    selectors = [spec.get("selector", {}) for spec in specs]
+    if entry.owner:  # the next ReplicaSet has another hash
+        labels = [one.get("matchLabels") or {} for one in selectors]
+        selectors = [{"matchLabels": {key: value for key, value in one.items() if "hash" not in key}} for one in labels]
+    return as_text(of_all(selectors)) or ("" if entry.owner or len(specs) > 1 else _NOBODY)
 
 
 def _container(spec: Json, port: int) -> str:

@@ -21,6 +21,14 @@ from holdfast.profiles.workload import Autoscaler as Autoscaler
 from holdfast.profiles.workload import Volume as Volume
 from holdfast.profiles.workload import Workload as Workload
 
+_ABSENT = {
+    "failover": "the profile names nothing that fails it over",
+    "no_failover": "it is for a store without failover",
+    "copies": "it has no replica",
+    "copies_only": "it is for a store with replicas and without failover",
+    "switchover": "holdfast cannot ask it for a switchover",
+}
+
 
 class Times(Section):
     """Constants of a platform, in seconds; those that the cluster reports are read there."""
@@ -115,8 +123,8 @@ else:
 class Profile(_Stores):
     """One platform under test."""
 
-    promises: list[str] = Field(min_length=1)
-    """the folders below features/ that this platform must keep, such as [web]"""
+    promises: list[str]
+    """the folders below features/ that this platform must keep, such as [web]; []: only your own features"""
     cluster: Cluster
     """where the system lives"""
     variables: dict[str, str] = {}
@@ -180,9 +188,9 @@ class Profile(_Stores):
 
     def entry(self, name: str) -> Workload:
         """An entry by its name; ValueError with the known names otherwise."""
-        if name not in self.entries:
-            raise ValueError(f'the profile has no "{name}"; it has {", ".join(self.entries)}')
-        return self.entries[name]
+        if found := self.workloads.get(name) or self.entries.get(name):
+            return found
+        raise ValueError(f'the profile has no "{name}"; it has {", ".join(self.entries)}')
 
     @property
     def autoscaler(self) -> Autoscaler:
@@ -202,7 +210,7 @@ class Profile(_Stores):
 
     @property
     def title(self) -> str:
-        return " and ".join(self.promises)
+        return " and ".join(self.promises) or self.cluster.namespace
 
     def lacking(self, need: str) -> str:
         """Why a scenario tagged @needs.<need> cannot run here, as far as a profile can tell; empty when it can."""
@@ -218,4 +226,4 @@ class Profile(_Stores):
             there = any(getattr(one, part or "name", True) for one in found.values())
         else:
             there = found is not None
-        return "" if there else f"the profile names no {(part or section).replace('_', ' ')}"
+        return "" if there else _ABSENT.get(part, f"the profile names no {(part or section).replace('_', ' ')}")

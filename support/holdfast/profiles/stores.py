@@ -31,6 +31,11 @@ class Server(Workload):
         """The port of a failover manager that runs in each pod; 0 when there is none."""
         return 0
 
+    @property
+    def way_in(self) -> str:
+        """The Service through which clients reach the primary, which may be a proxy's; empty when there is none."""
+        return ""
+
     def labels_behind(self, service: str) -> Mapping[str, str]:
         """The labels of the pods that this Service must select, where that depends on their role."""
         del service
@@ -42,6 +47,20 @@ class StoreSection(Server):
 
     noun: ClassVar[Noun] = DATABASE
     companion_keys: ClassVar[Mapping[str, str]] = {}  # key of a nested Server -> what follows the store's name for it
+
+    @property
+    def no_failover(self) -> bool:
+        return not self.failover
+
+    @property
+    def copies(self) -> bool:
+        """Whether it has replicas."""
+        return self.least > 1
+
+    @property
+    def copies_only(self) -> bool:
+        """Whether it has replicas, and nothing would promote one."""
+        return self.copies and not self.failover
 
     @property
     def failover(self) -> object:

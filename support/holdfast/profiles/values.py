@@ -67,6 +67,10 @@ def _secret_key(text: str) -> str:
     return text
 
 
+def _credential(text: str) -> str:
+    return text if re.fullmatch(r"env:[A-Za-z_]\w*", text) else _secret_key(text)
+
+
 def _quantity(text: str) -> str:
     if text and not _QUANTITY.fullmatch(text[:80]):
         raise ValueError(f"{text[:80]!r} is no Kubernetes quantity, such as 512Mi or 1Gi")
@@ -78,4 +82,5 @@ NameOrEmpty = Annotated[str, AfterValidator(name)]
 Name = Annotated[NameOrEmpty, AfterValidator(_needed)]
 SecretKeyOrEmpty = Annotated[str, AfterValidator(_secret_key)]
 SecretKey = Annotated[SecretKeyOrEmpty, AfterValidator(_needed)]
+Credential = Annotated[str, AfterValidator(_credential)]  # also env:<VARIABLE> of a container, or nothing
 Quantity = Annotated[str, AfterValidator(_quantity)]

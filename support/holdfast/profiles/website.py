@@ -50,6 +50,8 @@ class Web(Section):
     """the page that customers look at, such as /start"""
     contains: str = ""
     """words that this page has when it is the right one"""
+    status: int = Field(default=200, ge=200, le=499)
+    """the status with which that page is answered, such as 401 for an API"""
     authority: str = ""
     """a private certificate authority that its customers trust: <Secret or ConfigMap>/<key>, such as site-tls/ca.crt"""
     write: Write | None = None
@@ -105,4 +107,9 @@ class Web(Section):
     def service(self) -> str:
         """The Service that clients call, as a name without a dot is one; empty where they use the Ingress."""
         name = self.host.partition(":")[0]
-        return "" if "." in name else name
+        return "" if "." in name or self.is_address else name
+
+    @property
+    def is_address(self) -> bool:
+        """Whether its host is an IP address."""
+        return ":" in self.hostname or self.hostname.replace(".", "").isdigit()

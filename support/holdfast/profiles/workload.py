@@ -69,14 +69,16 @@ class Operated:
 class Workload(Section):
     """Pods of one kind. Selector and container are those of the workload itself unless they are named here."""
 
-    deployment: NameOrEmpty = ""
-    """the Deployment"""
-    statefulset: NameOrEmpty = ""
-    """the StatefulSet"""
+    deployment: str | list[str] = ""
+    """the Deployment, or all that serve behind one Service, such as a canary and its stable one"""
+    statefulset: str | list[str] = ""
+    """the StatefulSet, or all that have its members"""
     daemonset: NameOrEmpty = ""
     """the DaemonSet"""
+    owner: str = Field("", pattern=r"^([A-Z]\w*/[a-z0-9][a-z0-9.-]*)?$")
+    """<Kind>/<name> of any other owner of its ReplicaSets or pods, such as Rollout/site"""
     replicas: int | AtLeast = 1
-    """how many pods there must be, or {at_least: 2}; an autoscaler decides it within its own bounds"""
+    """how many pods there must be in all, or {at_least: 2}; an autoscaler decides it within its own bounds"""
     autoscaler: Autoscaler | None = None
     """what was agreed about growth"""
     selector: str = ""
@@ -89,12 +91,20 @@ class Workload(Section):
     """the Service or Services in front, each with its ports when they differ: `orders:80,8000`"""
     health: str = ""
     """the page that a pod answers with 200 when it serves"""
+    health_port: int = Field(0, ge=0, le=65535)
+    """the port of that page; 0: `port`"""
     grpc: int = Field(0, ge=0, le=65535)
     """the port on which a pod speaks gRPC; its health is checked there, too (grpc.health.v1)"""
     volume: Volume | None = None
     """the volume of each pod"""
     reaches: list[str] | None = None
     """the names of all entries that it may reach; everything else must be closed to it"""
+
+    @field_validator("deployment", "statefulset")
+    @classmethod
+    def _are_names(cls, named: str | list[str]) -> str | list[str]:
+        names = list(dict.fromkeys(filter(None, map(values.name, [named] if isinstance(named, str) else named))))
+        return names if len(names) > 1 else "".join(names)
 
     @field_validator("health")
     @classmethod
@@ -114,8 +124,10 @@ class Workload(Section):
 
     @model_validator(mode="after")
     def _can_be_found(self) -> Workload:
-        if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.operated))) != 1:
-            raise ValueError("name one of deployment, statefulset, daemonset")
+        if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.owner, self.operated))) != 1:
+            raise ValueError("name one of deployment, statefulset, daemonset, owner")
+        if len(self.names) > 1 and (self.volume or self.autoscaler):
+            raise ValueError("volume and autoscaler are those of one workload; with several, leave them out")
         return self
 
     @property
@@ -124,13 +136,20 @@ class Workload(Section):
         return None
 
     @property
+    def names(self) -> list[str]:
+        """The names of all its objects."""
+        own = self.deployment or self.statefulset or self.daemonset or self.owner.partition("/")[2]
+        named = self.operated.name if self.operated else own
+        return [named] if isinstance(named, str) else named
+
+    @property
     def name(self) -> str:
-        return self.operated.name if self.operated else self.deployment or self.statefulset or self.daemonset
+        return self.names[0]
 
     @property
     def kind(self) -> str:
-        if self.operated:
-            return self.operated.kind
+        if self.operated or self.owner:
+            return self.operated.kind if self.operated else self.owner.partition("/")[0]
         return "Deployment" if self.deployment else "StatefulSet" if self.statefulset else "DaemonSet"
 
     @property

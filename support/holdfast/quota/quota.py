@@ -14,9 +14,10 @@ from kubernetes.utils.quantity import parse_quantity
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.kube import ApiError, Json
-from holdfast.observer.install import RESTRICTED, RESTRICTED_POD
+from holdfast.observer.install import RESTRICTED
 from holdfast.profiles import Profile
 from holdfast.profiles.model import ContainerSizes
+from holdfast.profiles.observer import Source
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.refusals import TOO_MUCH, Forbidden, Reason
@@ -237,7 +238,7 @@ def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
     if not system.cluster.allowed("create", "pods", system.namespace):
         raise Unknown("RBAC forbids creating pods here, so the ResourceQuota cannot be tested")
     name = f"newcomer-{secrets.token_hex(4)}"
-    body = _pod(name, world.suite.run, _DEMANDS[demand].sizes(system), _image(system))
+    body = _pod(name, world.suite.run, _DEMANDS[demand].sizes(system), _image(system), system.profile.observer)
     world.clean_ups.add(
         f"remove the newcomer {name}", lambda: system.cluster.delete("pods", name, system.namespace, grace=0)
     )
@@ -255,7 +256,7 @@ def _image(system: Installation) -> str:
     return str(pods[0]["spec"]["containers"][0]["image"]) if pods else "none"  # never pulled: it is never run
 
 
-def _pod(name: str, run: str, sizes: Sequence[Json], image: str) -> Json:
+def _pod(name: str, run: str, sizes: Sequence[Json], image: str, source: Source) -> Json:
     containers = [
         {"name": f"idle-{number}", "image": image, "resources": dict(one), "securityContext": RESTRICTED}
         for number, one in enumerate(sizes)
@@ -268,7 +269,7 @@ def _pod(name: str, run: str, sizes: Sequence[Json], image: str) -> Json:
             "nodeSelector": _NOWHERE,
             "automountServiceAccountToken": False,
             "terminationGracePeriodSeconds": 0,
-            "securityContext": RESTRICTED_POD,
+            "securityContext": source.security(),
             "containers": containers,
         },
     }

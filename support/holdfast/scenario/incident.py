@@ -14,6 +14,7 @@ from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.downtime import Moment
+from holdfast.observer.ledger import LedgerVerdict
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.observer.verdicts import Measurement, Verdict, measure
 from holdfast.report.attach import attach_svg, attach_table
@@ -155,6 +156,7 @@ class Incident:
     def stop_all(self, since: Moment | None = None) -> None:
         """Stops all probes, as soon as enough was confirmed after the last failure, and after `since`."""
         self.settle(self.world.suite.limits.settle, since)
+        self.traffic.fill_ledger(self.in_effect, self.world.suite.limits.settle)
         self.traffic.stop_all()
 
     def await_end(self) -> None:
@@ -232,6 +234,10 @@ class Incident:
     def figures(self, limit: float) -> Sequence[Figure]:
         del limit
         return ()
+
+    def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
+        """Without the lost writes that the promise allows."""
+        return verdict
 
     def _told(self, seen: Measurement, since: Moment | None) -> list[str]:
         worst = seen.bounds.worst

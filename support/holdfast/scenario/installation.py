@@ -7,7 +7,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, cast
+from urllib.parse import urlsplit
 
+from holdfast.base.hosts import bracketed, with_port
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.http import Answer, Call, IngressClient, numbered
 from holdfast.clients.sql import SqlClient
@@ -89,7 +91,7 @@ class Installation:
     def __init__(self, world: World) -> None:
         suite = world.suite
         self.cluster, self.profile, self.run = suite.cluster, about(suite.profile, world.subject), suite.run
-        self.namespace, self._alone = suite.profile.cluster.namespace, bool(world.subject)
+        self.namespace, self.subject = suite.profile.cluster.namespace, world.subject
         self._suite, self._observer = suite, suite.observer
         self.clean_up: CleanUp = world.register
         self._opened: list[IngressClient] = []
@@ -129,7 +131,7 @@ class Installation:
     def owns(self, name: str) -> bool:
         """Whether an object of its namespace belongs to it: others may live beside a single entry of a profile."""
         entries = self.profile.entries.values()
-        return not self._alone or any(name in (one.name, *one.services) for one in entries)
+        return not self.subject or any(name in (*one.names, *one.services) for one in entries)
 
     def clients(self) -> Clients:
         """How patient the clients of the stores are; those of the suite itself do not wait."""
@@ -198,7 +200,7 @@ class Installation:
     def entrances(self) -> Mapping[str, str]:
         """Node -> address, of each ready ingress controller pod. Raises Unknown when there is none."""
         given = self.profile.site.address
-        return {given: given} if given else ingresses_by_node(self.cluster, self.profile.site.entrance)
+        return {given: bracketed(given)} if given else ingresses_by_node(self.cluster, self.profile.site.entrance)
 
     @property
     def entrance_addresses(self) -> list[str]:
@@ -344,6 +346,10 @@ class InClusterClient:
     def ask(self, call: Call, within: float = ANSWER_S) -> Answer:
         return self.send(call.method, call.path, call.body, call.headers, within)
 
+    def secure(self, port: int | None) -> None:
+        """From now on it speaks HTTPS, as the server has asked by a redirect."""
+        self.base = f"https://{bracketed(urlsplit(self.base).hostname or '')}{f':{port}' if port else ''}"
+
     def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = ANSWER_S) -> list[Answer]:
         """Several exchanges, so many at the same time, or all of them; each on a connection of its own."""
         complete = [numbered(call, self._run, Host=self.host) for call in calls]
@@ -355,7 +361,7 @@ class PodClient(InClusterClient):
     """A client for one pod, from inside the cluster."""
 
     def __init__(self, observer: Observer, pod: Pod, port: int, host: str, run: str) -> None:
-        super().__init__(observer, f"http://{pod.ip}:{port}", host, run)
+        super().__init__(observer, f"http://{with_port(pod.ip, port)}", host, run)
         self.pod = pod
 
 
@@ -377,7 +383,7 @@ def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
     pods = cluster.list("pods", namespace)
     carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body) and is_ingress_pod(body)}
     nodes = [body for body in cluster.list("nodes") if body["metadata"]["name"] in carrying]
-    found = {body["metadata"]["name"]: _address(body) for body in sorted(nodes, key=_control_plane_first)}
+    found = {body["metadata"]["name"]: bracketed(_address(body)) for body in sorted(nodes, key=_control_plane_first)}
     if not found:
         raise Unknown(f'no node has a ready ingress controller (namespace "{namespace}")')
     return found

@@ -10,7 +10,7 @@ from holdfast.kube import Cluster, Json, NotFound
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import Server
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.workloads import Parts, Pod
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,18 +121,44 @@ class Addresses:
         ports = frozenset(int(port["port"]) for port in service["spec"].get("ports", []))
         slices = self._slices(agreed.service)
         behind = _behind(slices)
+        if isinstance(part, Server) and part.way_in == agreed.service and is_proxy(service, behind, pods):
+            arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
+            proxies = frozenset(behind)  # whether they lead to the primary is for a client to find out
+            return Address(agreed.service, True, ports, agreed.ports, proxies, proxies, agreed.part, arrivals)
+        by_role = any(key in pod.labels for key in agreed.labels for pod in pods)
+        if not by_role and (isinstance(part, Server) or part.owner or part.names[1:]):
+            should = _chosen(service, behind, ready)
         # A Service with none of its own pods is not shared with foreign ones: it is wrong altogether.
         shared = behind.keys() & should
         own = {pod.name for pod in pods}
         strangers = {ip: pod for ip, pod in behind.items() if shared and pod and pod not in own}
         arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
-        owner, leads_to = f"{part.kind} {part.name}", frozenset(behind)
+        owner, leads_to = f"{part.kind} {' + '.join(part.names)}", frozenset(behind)
         return Address(
             agreed.service, True, ports, agreed.ports, leads_to, should, agreed.part, arrivals, strangers, owner
         )
 
     def _slices(self, service: str) -> list[Json]:
-        return self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")
+        """Of one address family: a dual-stack Service has each pod twice."""
+        found = self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")
+        if len({body.get("addressType") for body in found}) < 2:
+            return found
+        first = next((pod.ip for word in self._profile.entries for pod in self._parts.pods(word) if pod.ip), "")
+        return [body for body in found if body["addressType"] == ("IPv6" if ":" in first else "IPv4")]
+
+
+def is_proxy(service: Json, behind: Mapping[str, str], members: Sequence[Pod]) -> bool:
+    """Whether a Service leads somewhere, and to none of these pods. `behind`: address -> pod, if it names one."""
+    own = {word for pod in members for word in (pod.ip, pod.name) if word}
+    elsewhere = bool(behind) and own.isdisjoint((*behind, *behind.values()))
+    return elsewhere and (bool(service["spec"].get("selector")) or not any(behind.values()))
+
+
+def _chosen(service: Json, behind: Mapping[str, str], ready: Sequence[Pod]) -> frozenset[str]:
+    """A controller may give a Service only the pods of one role or version; all are meant if it has none of them."""
+    selector = (service["spec"].get("selector") or {}).items()
+    some = [pod for pod in ready if (selector <= pod.labels.items() if selector else pod.ip in behind)]
+    return frozenset(pod.ip for pod in some or ready)
 
 
 def _behind(slices: Iterable[Json]) -> dict[str, str]:

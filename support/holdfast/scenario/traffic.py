@@ -94,6 +94,9 @@ class Traffic:
         """An attempt as a client sees it, which does not care what has answered."""
         return attempt
 
+    def fill_ledger(self, since: float, within: float) -> None:
+        """Waits for enough writes since that moment, where not every one that was served counts for the ledger."""
+
     def look_through(self, entrances: Mapping[str, str]) -> None:
         """Starts a probe through each of these ingress nodes, name -> address. Raises Unknown when it cannot."""
         raise Unknown(f"these customers cannot choose between entrances: {', '.join(entrances)}")
@@ -248,6 +251,7 @@ class Traffic:
         """Each with the name of the pod that answered, even if another pod has its address now."""
         if self.members is None:
             return attempts
+        self.names |= self.members.aliases
         if {one.answered_by for one in attempts} - {"", *self.names, *self.names.values()}:
             with contextlib.suppress(ApiError):  # an address says enough until the cluster answers
                 self.names |= {pod.ip: pod.name for pod in self.members.pods() if pod.ip not in self.names}

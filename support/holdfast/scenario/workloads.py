@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import TYPE_CHECKING
 
+from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import history
@@ -17,7 +18,7 @@ from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import Cluster, Json, NotFound
-from holdfast.kube.workloads import crash_looping, instances, not_started, replica_sets
+from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
 from holdfast.profiles import Profile, model
 from holdfast.scenario import grpc_health
 
@@ -149,18 +150,23 @@ class Parts:
     def ready_pods(self, word: str) -> list[Pod]:
         return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
 
+    def objects(self, word: str) -> list[Json]:
+        """The objects that have a workload's pod template and replicas. Raises NotFound."""
+        return objects_of(self._cluster, self.namespace, self._profile.entry(word))
+
     def state(self, word: str) -> PartState:
         part = self._profile.entry(word)
+        name = " + ".join(part.names)
         try:
-            workload = self._cluster.get(f"{part.kind.lower()}s", part.name, self.namespace)
-        except NotFound:
-            return PartState(word, part.name, False, 1, 0, False, "", (), None)
-        desired = int(workload["spec"].get("replicas", workload["spec"].get("instances", 1)))  # as operators say it
+            found = self.objects(word)
+        except NotFound as error:
+            lacking = [one for one in part.names if f'"{one}"' in str(error)]
+            return PartState(word, next(iter(lacking), name), False, 1, 0, False, "", (), None)
+        desired = sum(map(desired_of, found))
         wanted, exact = self._wanted(part, desired)
-        revision = self._revision(part, workload)
-        return PartState(
-            word, part.name, True, wanted, desired, exact, revision, self.pods(word), _last_progress(workload)
-        )
+        revision = self._revision(part, found[0]) if len(found) == 1 else ""  # each has its own
+        changed = max(map(_last_progress, found))
+        return PartState(word, name, True, wanted, desired, exact, revision, self.pods(word), changed)
 
     def states(self) -> list[PartState]:
         return [self.state(word) for word in self._profile.entries]
@@ -191,7 +197,7 @@ def _revision_number(body: Json) -> int:
     return int(body["metadata"].get("annotations", {}).get("deployment.kubernetes.io/revision", 0))
 
 
-def _last_progress(workload: Json) -> datetime | None:
+def _last_progress(workload: Json) -> datetime:
     times = [workload["metadata"]["creationTimestamp"]]
     for condition in workload.get("status", {}).get("conditions", []):
         if condition["type"] == "Progressing":  # the time of the last rollout, not of the last change of a number
@@ -221,6 +227,7 @@ class Workload:
     def __init__(self, system: Installation, name: str) -> None:
         self.system, self.name = system, name
         self.entry = system.profile.entry(name)
+        self.aliases: dict[str, str] = {}  # what a confirmation may call a pod, beside its address -> its name
 
     @classmethod
     def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
@@ -269,7 +276,7 @@ class Workload:
         `port`: the Service's target port, if that is not known to be the pod's own.
         """
         if self.entry.grpc and port != self.entry.port:
-            place, port = f"{ip}:{port or self.entry.grpc}", 0
+            place, port = with_port(ip, port or self.entry.grpc), 0
             if wrong := grpc_health.trouble(self.system.observer, place, within):
                 return wrong
         if not self.entry.health:
@@ -277,7 +284,7 @@ class Workload:
         # No Host for a proxy's own health page: under the site's name it would be the application's.
         hosts = [site.host for site in self.system.profile.web.values() if site.workloads[-1:] == [self.name]]
         headers = {"Host": hosts[0]} if hosts else {}
-        url = f"http://{ip}:{port or self.entry.port}{self.entry.health}"
+        url = f"http://{with_port(ip, self.entry.health_port or port or self.entry.port)}{self.entry.health}"
         came = self.system.observer.ask_http(url, headers=headers, within=within)
         return "" if came.status == 200 else f"answers {came.status or came.error}"
 
@@ -294,8 +301,20 @@ class Workload:
 
     def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """Scales down to `left` pods, which removes these, and up again after `seconds`."""
+        if self.entry.owner or len(self.entry.names) > 1:
+            raise Unknown(f"the {self.name} is no single Deployment or StatefulSet, so it cannot be scaled down")
         names, kind = [pod.name for pod in pods], f"{self.entry.kind.lower()}s"
         return ScaledDown(self.system.namespace, kind, self.entry.name, names, seconds, left)
+
+    def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
+        """Scales a StatefulSet down by one pod. Raises Unknown for other kinds, or a single pod."""
+        numbers = {int(pod.name.rpartition("-")[2]): pod for pod in self.ready_pods() if self.entry.statefulset}
+        if len(numbers) < 2:
+            raise Unknown(
+                f"the {self.name} is no StatefulSet with two ready pods: none of them can be stopped for a while"
+            )
+        last = numbers[max(numbers)]  # a scale-down removes the highest ordinal first
+        return self.stopped([last], seconds, len(numbers) - 1), last
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """SIGSTOP for these pods; they resume by themselves after `seconds`."""

@@ -71,6 +71,5 @@ def _lacks_readiness_probe(system: Installation, part: str) -> bool:
 
 
 def _pod_spec(system: Installation, part: str) -> Json:
-    entry = system.profile.entry(part)
-    spec: Json = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)["spec"]["template"]["spec"]
+    spec: Json = system.parts.objects(part)[0]["spec"]["template"]["spec"]
     return spec

@@ -6,13 +6,12 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import ClassVar
 
+from holdfast.base.hosts import bracketed
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.installation import InClusterClient, Installation, ingresses_by_node
 from holdfast.scenario.traffic import Traffic
 from holdfast.web import visitors
 from holdfast.web.rate_limits import YieldingClient
-
-_OF_ADDRESSES = str.maketrans("", "", "0123456789.:")  # a host of only these characters is an IP address
 
 
 class GenericSystem(Installation):
@@ -38,8 +37,8 @@ class GenericSystem(Installation):
         site = self.profile.site
         if site.service:
             return {}
-        if given := site.address or (site.host if site.host.translate(_OF_ADDRESSES) == "" else ""):
-            return {given: given}
+        if given := site.address or (site.host if site.is_address else ""):
+            return {given: bracketed(given)}
         try:
             return ingresses_by_node(self.cluster, site.entrance)
         except Unknown:

@@ -8,8 +8,11 @@ from fnmatch import fnmatchcase
 from holdfast.clients.http import Answer
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.ingresses import class_of, without_controller
+from holdfast.kube.routes import of_host, routes_in, serving
 from holdfast.profiles.model import Web
 from holdfast.scenario.installation import Installation
+
+_ROUTES = ("ingresses", "httproutes", "ingressroutes", "routes")
 
 
 def ingresses_of(system: Installation, site: Web) -> list[Json]:
@@ -44,3 +47,17 @@ def _listed(cluster: Cluster, kind: str, namespace: str | None = None) -> list[J
         return cluster.list(kind, namespace)
     except ApiError:
         return None
+
+
+def unasked_paths(system: Installation, site: Web) -> dict[str, str]:
+    """Workload -> its own path, for those of the site's workloads to which the site's page is not routed."""
+    if site.service or len(site.workloads) < 2:
+        return {}
+    routes = routes_in({kind: _listed(system.cluster, kind, system.namespace) or [] for kind in _ROUTES})
+    asked, found = {one.service for one in serving(routes, site.hostname, site.page)}, {}
+    for part in site.workloads:
+        services = set(system.addresses.in_front_of(part))
+        paths = [one.path for one in of_host(routes, site.hostname) if one.service in services]
+        if paths and asked.isdisjoint(services):
+            found[part] = paths[0]
+    return found

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer, Call
 from holdfast.kube import ApiError, Json
+from holdfast.kube.policies import letting_in
 from holdfast.kube.selectors import selects
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.installation import Installation
@@ -21,7 +22,6 @@ if TYPE_CHECKING:  # avoids an import cycle
 
 _ROLE = {"holdfast.dev/role": "observer"}
 _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
-_RULE = f"{{from: [{{namespaceSelector: {{matchLabels: {{{_NAME}: {NAMESPACE}}}}}}}]}}"  # that lets the observer in
 _SIDECARS = ("istio-proxy", "linkerd-proxy")
 _RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
 _CUT = re.compile(r"reset|line was cut", re.IGNORECASE)  # as a mesh that demands mutual TLS ends a plain connection
@@ -66,10 +66,9 @@ def _by_policy(system: Installation) -> str:
         chosen = _selecting(system.cluster.list("networkpolicies", system.namespace), "Ingress", _labels(pod))
         rules = [rule for one in chosen for rule in one["spec"].get("ingress") or []]
         if chosen and not any(_admits_observer(system, rule) for rule in rules):
-            return (
-                f"The NetworkPolicy {_names(chosen)} in {system.namespace} does not let it in. Add one with the same "
-                f"podSelector and `ingress: [{_RULE}]`."
-            )
+            ports = [one.target for one in system.addresses.arrivals(system.profile.site.service)]
+            command = letting_in(system.namespace, chosen[0], ports)
+            return f"The NetworkPolicy {_names(chosen)} in {system.namespace} does not let it in. Let it: {command}"
     with contextlib.suppress(ApiError):  # this RBAC permission is optional
         chosen = _selecting(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _ROLE)
         if chosen and not any(not rule for one in chosen for rule in one["spec"].get("egress") or []):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 from urllib.parse import urljoin, urlsplit
@@ -13,8 +13,9 @@ from holdfast.clients.http import Answer, Way
 from holdfast.observer.ledger import StoredRow
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec
 from holdfast.profiles.model import Web
+from holdfast.scenario.installation import InClusterClient
 from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic, new_ledger
-from holdfast.web.ingress import unserved_host
+from holdfast.web.ingress import unasked_paths, unserved_host
 from holdfast.web.observer_blocked import refuse_if_blocked
 from holdfast.web.read_back import Written, try_out
 
@@ -49,14 +50,14 @@ class Visitors(Traffic):
     def request(self) -> tuple[str, Mapping[str, str]]:
         """See Traffic: the profile's page."""
         assert self.system is not None
-        probe = _page_probe(self.system, LOOKS, self.system.website.base, 1.0)
+        probe = _page_probe(self.system, LOOKS, 1.0)
         return probe.urls[0], probe.headers
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
         assert self.system is not None
-        scheme = self.system.profile.site.scheme
+        scheme = self.system.website.base.partition(":")[0]
         probes = [
-            _page_probe(self.system, f"{THROUGH}-{name}", f"{scheme}://{address}", _ENTRANCE_RATE)
+            _page_probe(self.system, f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}")
             for name, address in entrances.items()
         ]
         if probes:
@@ -68,8 +69,11 @@ def open_page(way: Way, site: Web) -> Answer:
     answer = way.send("GET", site.page, headers=_BROWSER)
     for _ in range(_REDIRECTS):
         there = urlsplit(urljoin(site.url + answer.path, answer.headers.get("location", "")))
-        if answer.status not in _MOVED or there.netloc != site.host:
+        secured = (site.scheme, there.scheme, there.hostname) == ("http", "https", site.hostname)
+        if answer.status not in _MOVED or answer.status == site.status or not (secured or there.netloc == site.host):
             break
+        if secured and isinstance(way, InClusterClient):
+            way.secure(there.port)
         path, waited = f"{there.path}{'?' if there.query else ''}{there.query}", answer.seconds
         answer = way.send("GET", path, headers=_BROWSER)
         answer = replace(answer, seconds=answer.seconds + waited)
@@ -78,15 +82,17 @@ def open_page(way: Way, site: Web) -> Answer:
 
 def wrong_with(answer: Answer, site: Web) -> str:
     """Why the response is not the expected page; empty when it is."""
-    if answer.status in _MOVED:  # without the query string: a sign-in puts secrets there
+    if (
+        answer.status in _MOVED and answer.status != site.status
+    ):  # without the query string: a sign-in puts secrets there
         there = answer.headers.get("location", "").partition("?")[0]
         return f"{answer.path} redirects to {there}: away from the website, or more than {_REDIRECTS} times"
-    if answer.status != 200:  # the only status of a page
+    if answer.status != site.status:
         return f"{answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"
     return "" if site.contains in answer.text else f'{answer.path} is a page without "{site.contains}"'
 
 
-def _page_probe(system: GenericSystem, name: str, base: str, rate: float) -> HttpProbe:
+def _page_probe(system: GenericSystem, name: str, rate: float, base: str = "") -> HttpProbe:
     """Raises Unknown when the page fails before any fault is injected."""
     site = system.profile.site
     page = open_page(system.website, site)
@@ -94,15 +100,34 @@ def _page_probe(system: GenericSystem, name: str, base: str, rate: float) -> Htt
         refuse_if_blocked(system, [page])
         told = "; ".join([*unserved_host(system, [page]), wrong])
         raise Unknown(f"the website does not serve before any fault is injected: {told}")
-    return HttpProbe(name, rate, [base + page.path], {"Host": site.host, **_BROWSER}, expect_words=site.contains)
+    url, headers = (base or system.website.base) + page.path, {"Host": site.host, **_BROWSER}
+    return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
 
 
-def _look(system: GenericSystem, rate: float) -> Visitors:
-    return _start(system, _page_probe(system, LOOKS, system.website.base, rate))
+def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpProbe]:
+    """By workload: whatever is hit is also asked. Any answer of its own shows that it is there, even a 404."""
+    found = {}
+    for number, (part, path) in enumerate(unasked_paths(system, system.profile.site).items()):
+        status = system.website.send("GET", path, headers=_BROWSER).status
+        if not 0 < status < 500:
+            raise Unknown(f"the {part} does not serve {path} before any fault is injected: {status or 'no answer'}")
+        url, name = system.website.base + path, f"{LOOKS}-{number + 2}"
+        found[part] = replace(page, name=name, urls=[url], expect_status=[status], expect_words="")
+    return found
+
+
+def _look(system: GenericSystem, rate: float, sending_s: float = 0.0) -> Visitors:
+    page = replace(_page_probe(system, LOOKS, rate), sending_s=sending_s)
+    others = _other_backends(system, page)
+    made = _start(system, page, beside=list(others.values()))
+    if others:
+        made.groups = {LOOKS: system.profile.site.page, **{one.name: part for part, one in others.items()}}
+        made.titles = {**made.titles, **{one.name: f"requests to the {part}" for part, one in others.items()}}
+    return made
 
 
 def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
-    return _start(system, replace(_page_probe(system, LOOKS, system.website.base, rate), sending_s=_SLOW_LINE_S))
+    return _look(system, rate, _SLOW_LINE_S)
 
 
 def _write(system: GenericSystem, rate: float) -> Visitors:
@@ -118,9 +143,16 @@ def _write(system: GenericSystem, rate: float) -> Visitors:
     return visitors
 
 
-def _start(system: GenericSystem, probe: ProbeSpec, kept: Written | None = None) -> Visitors:
-    run, ledger = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True)), kept.ledger if kept else ""
-    made = Visitors(run, ledger, probe.name, titles=_TITLES, system=system, kept=kept)
+def _start(
+    system: GenericSystem, probe: ProbeSpec, kept: Written | None = None, beside: Sequence[ProbeSpec] = ()
+) -> Visitors:
+    run, ledger = (
+        system.observer.start(ProbePlan([probe, *beside], LONGEST_S, yields=True)),
+        kept.ledger if kept else "",
+    )
+    made = Visitors(
+        run, ledger, probe.name, beside=[one.name for one in beside], titles=_TITLES, system=system, kept=kept
+    )
     return (
         replace(made, most=_MOST_WRITES)
         if kept

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
 from holdfast.faults.base import Injection
@@ -127,7 +128,7 @@ def demand_all_out(world: World, part: str, limit: float) -> None:
 def _serving(system: Installation, part: str) -> Collection[str]:
     """Why callers still use the workload's pods: ready endpoints, or gRPC health SERVING."""
     inside, port = in_service(system, part), system.profile.entry(part).grpc
-    addresses = [f"{pod.ip}:{port}" for pod in system.parts.pods(part) if port and not pod.leaving]
+    addresses = [with_port(pod.ip, port) for pod in system.parts.pods(part) if port and not pod.leaving]
     said = {one: grpc_health.say(system.observer, one, _ANSWER_S) for one in addresses}
     still = [f"{len(inside)} pods pass their readiness probe, and receive requests"] if inside else []
     return still + [f"the {part} calls itself ready although it is not" for one in said.values() if one == SERVING]

@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.processes import ContainerState, Place, ProcessesFrozen, container_state
 from holdfast.faults.scripts import Processes
-from holdfast.kube.workloads import failed_probes
+from holdfast.kube.workloads import failed_probes, objects_of
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
@@ -104,7 +104,7 @@ def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]
 
 def _liveness_command(system: Installation, part: str) -> str:
     entry = system.profile.entry(part)
-    body = system.cluster.get(f"{entry.kind.lower()}s", entry.name, system.namespace)
+    body = objects_of(system.cluster, system.namespace, entry)[0]
     containers = body["spec"]["template"]["spec"]["containers"]
     probe: dict[str, Any] = next(
         (one.get("livenessProbe", {}) for one in containers if one["name"] == entry.container), {}

@@ -79,13 +79,9 @@ def stop_all(world: World, part: str, seconds: float) -> None:
 
 
 def stop_one(world: World, part: str, seconds: float) -> None:
-    """Scales a StatefulSet down by one pod for `seconds`. Raises Unknown for other kinds, or a single pod."""
-    workload = world.the(Workload, part)
-    numbers = {int(pod.name.rpartition("-")[2]): pod for pod in workload.ready_pods() if workload.entry.statefulset}
-    if len(numbers) < 2:
-        raise Unknown(f"the {part} is no StatefulSet with two ready pods: none of them can be stopped for a while")
-    last = numbers[max(numbers)]  # a scale-down removes the highest ordinal first
-    let_happen(world, workload.stopped([last], seconds, len(numbers) - 1), [last])
+    """Takes one instance of a workload away for `seconds`."""
+    fault, pod = world.the(Workload, part).one_stopped(seconds)
+    let_happen(world, fault, [pod])
 
 
 def begin_to_count(world: World) -> None:

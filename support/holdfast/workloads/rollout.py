@@ -7,13 +7,15 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
+from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, steadily
 from holdfast.clients.answers import cause_of
 from holdfast.faults.base import Injection
-from holdfast.faults.releases import Released, rolled_out
+from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
 from holdfast.kube import Json
-from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.kube.rollouts import gap_in_rollout, why_not_released
+from holdfast.kube.workloads import objects_of
 from holdfast.profiles.stores import KINDS
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import Injector, injector
@@ -57,7 +59,7 @@ class Release:
 
 @dataclass(frozen=True, slots=True)
 class Rollout:
-    """The Deployment and its pods at one moment."""
+    """A workload and its pods at one moment; of several objects, one whose rollout is not complete."""
 
     body: Json
     pods: Sequence[Pod]
@@ -65,6 +67,8 @@ class Rollout:
 
     @property
     def reason(self) -> str:
+        if "updateStrategy" in self.body["spec"]:  # a StatefulSet or a DaemonSet has no such condition
+            return _COMPLETE if rolled_out(self.body) else ""
         conditions = self.body.get("status", {}).get("conditions", [])
         return next((str(one.get("reason", "")) for one in conditions if one["type"] == "Progressing"), "")
 
@@ -102,7 +106,7 @@ def release_defect(defect: str, world: World) -> Release:
     name = system.profile.entry(system.application).container
     containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
     image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
-    current = _roll_out(world, f"a version with {defect}", _template_patch(system, _DEFECTS[defect](image), {}))
+    current = _roll_out(world, f"a version with {defect}", _template_patch(system, _DEFECTS[defect](image), DEFECTIVE))
     return replace(current, works=False)
 
 
@@ -131,12 +135,13 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
     system, traffic = world.installation, world.traffic
     name = part or system.application
     entry = system.profile.entry(name)
-    if entry.kind != "Deployment":
-        raise Unknown(f"the {name} is a {entry.kind}: only a Deployment can be rolled out")
+    if why := why_not_released(system.cluster, system.namespace, entry):
+        raise Skipped(why)
     begin_to_count(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     ready, at = injector(world), SYSTEM_CLOCK.now()
-    fault = Released(system.namespace, entry.name, change, what, _ROLLBACK_S)
+    kind = f"{entry.kind.lower()}s"
+    fault = Released(system.namespace, entry.name, change, what, _ROLLBACK_S, workload=kind, others=entry.names[1:])
     injection = ready.inject(fault, [traffic.run], [])
     return Release(system, injection, at, old, state.wanted, version, name)
 
@@ -144,7 +149,8 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
 def look_at(system: Installation, part: str = "") -> Rollout:
     """The current rollout state of a workload (default: the application)."""
     name = part or system.application
-    body = system.cluster.get("deployments", system.profile.entry(name).name, system.namespace)
+    bodies = objects_of(system.cluster, system.namespace, system.profile.entry(name))
+    body = min(bodies, key=rolled_out) if bodies[1:] else bodies[0]
     return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)))
 
 
