@@ -8,7 +8,8 @@ from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
 from holdfast.stores.failover import Failover
-from holdfast.stores.postgres import rejoin, replication_at_rest, writer
+from holdfast.stores.postgres import rejoin, replication_at_rest, slots, writer
+from holdfast.stores.postgres.cluster import postgres_of
 
 
 @then("nothing that only the former leader had stored is left")
@@ -30,6 +31,13 @@ def remaining_copy_is_the_first(context: BehaveContext) -> None:
 def copies_are_fresh(context: BehaveContext, limit: Duration) -> None:
     """What was saved last is read in each copy of the database, in time."""
     replication_at_rest.demand_fresh_copies(context.world, limit)
+
+
+@then("a copy that stays away cannot fill the disk of the leader")
+def disk_cannot_be_filled(context: BehaveContext) -> None:
+    """By the settings: what the leader keeps for a copy or a subscriber has a limit, and the disk is larger."""
+    seen = slots.read(postgres_of(context.world.installation))
+    expect(seen, slots.cannot_fill_the_volume(), "A copy that stays away can fill the disk of the leading database")
 
 
 @then("the copies accept no changes of their own")

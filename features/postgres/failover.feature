@@ -49,7 +49,7 @@ Feature: Automatic failover of a database
 
   Rule: A planned change or a lost copy interrupts nobody for more than a few seconds
 
-    @PG-106 @disruptive
+    @PG-106 @disruptive @needs.database.switchover
     Scenario: Data can be saved again within five seconds after a planned change of leader
       When the leading database hands over to a copy
       Then the database accepts new data again within 5 seconds

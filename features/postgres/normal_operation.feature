@@ -20,7 +20,7 @@ Feature: A database that is ready for the loss of its leader
       When the leader of the database is looked up
       Then its loss would cost no confirmed data
 
-    @PG-110 @serial @needs.postgres.failover
+    @PG-110 @serial @needs.postgres.copies
     Scenario: Every copy has a new write within ten seconds
       Given data is being saved in the database all the time
       Then every copy has the new data within 10 seconds
@@ -31,6 +31,13 @@ Feature: A database that is ready for the loss of its leader
     Scenario: Every database has a disk that outlives it
       When the disks are looked up
       Then every database and cache server keeps its data on a disk of its own
+
+    @PG-112
+    Scenario: A copy that stays away cannot fill the disk of the leading database
+      The leader keeps every change until each copy has fetched it. A full disk stops everything.
+
+      When the leader of the database is looked up
+      Then a copy that stays away cannot fill the disk of the leader
 
     @PG-110 @needs.postgres.backup
     Scenario: The latest backup is as fresh as agreed

@@ -1,5 +1,5 @@
-# Any PostgreSQL that somebody fails over: catalogue of promises. Nothing but a profile is needed; the writers are the suite's
-# own, in a table of their own.
+# Any PostgreSQL: catalogue of promises. Nothing but a profile is needed; the writers are the suite's own, in a table of
+# their own.
 # Words used here
 #   leader    the database that takes writes; copy: one that follows it
 #   evidence  what independent observation proves the promise
@@ -18,7 +18,7 @@ requirements:
   priority: P0
   evidence: >-
     what each database says of itself and of the others; the address for writes leads to the leader and to nobody
-    else; labels and the record of whatever fails it over name it, too
+    else, also through a pooler; labels and the record of whatever fails it over name it, too, where there are such
   limit: none
   harm: none
 - id: PG-110
@@ -29,6 +29,15 @@ requirements:
     a write that was just confirmed is read on every copy; the time of the last good backup, where the profile says
     who makes backups
   limit: 10 s; the age of a backup as the profile has it
+  harm: none
+- id: PG-112
+  capability: Normal operation
+  title: A copy that stays away cannot fill the leader's disk.
+  priority: P1
+  evidence: >-
+    the replication slots that nothing would drop or expire, in use or not, and max_slot_wal_keep_size and
+    wal_keep_size against the size of the volume that has the WAL
+  limit: none
   harm: none
 
 # ------------------------------------------------------------------ Failover
@@ -90,7 +99,7 @@ requirements:
   capability: Failover
   title: A planned change of the leader interrupts writes for five seconds at most.
   priority: P1
-  evidence: as PG-102, while Patroni is asked for the change
+  evidence: as PG-102, while Patroni or CloudNativePG is asked for the change
   limit: 5 s
   harm: disruptive
 - id: PG-107
@@ -116,3 +125,12 @@ requirements:
   evidence: the folder of the data lies on a claim that no other database uses; as PG-104 after all were killed at once
   limit: 180 s
   harm: destructive
+
+# ------------------------------------------------------------------ Without failover
+- id: PG-111
+  capability: Without failover
+  title: A database without failover takes writes again within 60 seconds after a crash, and has all that it confirmed.
+  priority: P0
+  evidence: the settings and the volume, as PG-104 and PG-109; SIGKILL to the only server, or to the leader; writers as PG-102
+  limit: 60 s; none lost, of at least 200 before and 200 after the failure
+  harm: disruptive

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from functools import cached_property
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from behave.model_type import Status
 
@@ -15,13 +14,16 @@ from holdfast.clusters.existing import EXISTING
 from holdfast.faults import volumes
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube.rollouts import why_not_released
 from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedulable
 from holdfast.profiles import Profile
 from holdfast.profiles.model import Workload
-from holdfast.profiles.stores import DATABASE
+from holdfast.profiles.stores import DATABASE, KINDS
 from holdfast.runner import netpol_preflight
 from holdfast.runner.tags import Tag
 from holdfast.scenario.installation import component_of
+
+T = TypeVar("T")
 
 
 def skip_if_told(scenario: Any, step: Any) -> None:
@@ -37,6 +39,13 @@ class Needs:
 
     def __init__(self, cluster: Cluster, platform: ClusterProvider, profile: Profile, run: str = "run") -> None:
         self._cluster, self._platform, self._profile, self._run = cluster, platform, profile, run
+        self._known: dict[str, Any] = {}
+
+    def about(self, profile: Profile) -> Needs:
+        """The same for one subject of the profile; what is known of the cluster is shared."""
+        narrowed = Needs(self._cluster, self._platform, profile, self._run)
+        narrowed._known = self._known
+        return narrowed
 
     def lacking(self, needs: Iterable[Tag]) -> str:
         """Why a scenario with these needs cannot run here; empty when it can."""
@@ -49,16 +58,20 @@ class Needs:
             "nodes.3": lambda: self._machines(3),
             "node_power": self._node_faults,
             "node_network": self._node_faults,
-            "metrics": self._metrics,
+            "metrics": lambda: self._once("metrics", self._metrics),
             "ingress": self._ingress,
             "network_policies": self._network_policies,
             "sized_volumes": self._sized_volumes,
             "freezing": self._freezing,
             "growth": self._growth,
-            "load_generator": self._load_generator,
+            "rollout": self._rollout,
+            "load_generator": lambda: self._once("load", self._load_generator),
         }
         if word in special:
             return special[word]()
+        key, _, part = word.partition(".")
+        if key in KINDS and part in KINDS[key].asks:
+            return KINDS[key].asks[part](self._cluster, self._profile)
         return self._profile.lacking(word) or self._delivered_without(need)
 
     def _delivered_without(self, need: Tag) -> str:
@@ -81,13 +94,18 @@ class Needs:
 
     def _is_used(self, machine: Json) -> bool:
         """A node that is reserved may be reserved for this very system."""
-        home, parts = self._profile.cluster.namespace, self._profile.entries.values()
+        home, parts = self._profile.cluster.namespace, self._serving or self._profile.entries.values()
         pods = (pod for part in parts for pod in instances(self._cluster, home, part))
         return any(pod["spec"].get("nodeName") == machine["metadata"]["name"] for pod in pods)
 
-    @cached_property
+    @property
     def _nodes(self) -> list[Json]:
-        return self._cluster.list("nodes")
+        return self._once("nodes", lambda: self._cluster.list("nodes"))
+
+    def _once(self, what: str, ask: Callable[[], T]) -> T:
+        if what not in self._known:
+            self._known[what] = ask()
+        return cast(T, self._known[what])
 
     def _node_faults(self) -> str:
         given = self._platform.node_faults
@@ -138,6 +156,10 @@ class Needs:
     def _growth(self) -> str:
         scaled = any(part.autoscaler for part in self._serving)
         return "" if scaled else "the profile names no autoscaler of what serves the website"
+
+    def _rollout(self) -> str:
+        home = self._profile.cluster.namespace
+        return next(filter(None, (why_not_released(self._cluster, home, part) for part in self._serving)), "")
 
     def _ingress(self) -> str:
         found = self._cluster.list("ingresses", self._profile.cluster.namespace)

@@ -52,7 +52,7 @@ def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) 
     """
     found: list[Any] = []
     for feature in features:
-        subjects = _subjects(str(feature.filename), profiles)
+        subjects = subjects_of(str(feature.filename), profiles)
         found += [_made_for(feature, subject, profiles) for subject in subjects]
     places = [*profiles, ""]
     return sorted(found, key=lambda feature: places.index(subject_of(feature).profile))
@@ -64,7 +64,8 @@ def runs_for(file: str | Path, profile: Profile) -> bool:
     return folder in profile.promises or (is_own(file) and folder not in SYSTEMS)
 
 
-def _subjects(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
+def subjects_of(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
+    """Of whom the feature in this file speaks."""
     folder = system_of(file)
     if folder == OUTSIDE and not is_own(file):
         return [Subject()]

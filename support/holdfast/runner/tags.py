@@ -64,6 +64,7 @@ _PLATFORM_NEEDS = {
     "needs.sized_volumes": "volumes that are as large as their claims, not as the disk of their node",
     "needs.freezing": "a database or a website whose processes can be stopped from inside their container",
     "needs.growth": "a website that an autoscaler sizes",
+    "needs.rollout": "a website whose workloads replace their pods when their template changes",
     "needs.database.failover": "a database that fails over by itself",
     "needs.database.switchover": "a database whose primary can be asked to hand over",
     "needs.web.write": "a website of which the profile says how customers have something confirmed",

@@ -8,8 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
 from holdfast.base.waiting import AccessDenied
-from holdfast.kube import ApiError, Json
-from holdfast.kube.selectors import selects
+from holdfast.kube import ApiError, Json, policies
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
 from holdfast.scenario.workloads import Pod, Workload
@@ -19,7 +18,7 @@ if TYPE_CHECKING:
 
 _CONNECT_S = 1.5  # seconds for a TCP handshake, with one retransmission
 # What clients say when the peer accepts a connection and closes it, or answers in another protocol.
-_CUT = ("reset", "was cut", "closed", "broken pipe", "no resp answer", "not http", "ended")
+_CUT = ("reset", "was cut", "closed", "broken pipe", "no resp answer", "not http", "ended", "[ssl")
 _MESH = f"If a service mesh demands mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
 
 Way = Literal["dropped", "refused", "cut", "open"]
@@ -107,30 +106,20 @@ class Access:
         return any("readinessProbe" in one for one in own) or bool(declared and self.port not in declared)
 
     def _policies(self, pod: Pod) -> list[Json]:
-        """The NetworkPolicies that isolate a pod for ingress."""
-        try:
-            policies = self._system.cluster.list("networkpolicies", self._system.namespace)
-        except ApiError:
-            return []
-        return [
-            one
-            for one in policies
-            if "Ingress" in one["spec"].get("policyTypes", ["Ingress"])
-            and selects(one["spec"].get("podSelector") or {}, pod.labels)
-        ]
+        return policies.isolating(policies_of(self._system), pod.labels)
 
     def _policy_remedy(self, pod: Pod) -> str:
-        """The new policy selects only pods that are isolated already: on any other it would block all other ingress."""
-        sender = {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": NAMESPACE}}}
-        rule = {"from": [sender], "ports": [{"port": port} for port in sorted({self.port, *self.ports})]}
-        policies = self._policies(pod)
-        if not policies:
-            return f"If a network policy or a firewall guards these pods, add this ingress rule: {json.dumps(rule)}"
-        policy = {
-            "apiVersion": "networking.k8s.io/v1",
-            "kind": "NetworkPolicy",
-            "metadata": {"name": f"holdfast-to-{self.port}", "namespace": self._system.namespace},
-            "spec": {"podSelector": policies[0]["spec"].get("podSelector") or {}, "ingress": [rule]},
-        }
-        isolating = f"The NetworkPolicy {policies[0]['metadata']['name']} isolates it."
-        return f"{isolating} To let the suite in: echo '{json.dumps(policy)}' | kubectl apply -f -"
+        ports = [self.port, *self.ports]
+        if not (found := self._policies(pod)):
+            rule = json.dumps(policies.rule_for(ports))
+            return f"If a network policy or a firewall guards these pods, add this ingress rule: {rule}"
+        command = policies.letting_in(self._system.namespace, found[0], ports)
+        return f"The NetworkPolicy {found[0]['metadata']['name']} isolates it. To let the suite in: {command}"
+
+
+def policies_of(system: Installation) -> list[Json]:
+    """The NetworkPolicies of its namespace; none when they may not be listed."""
+    try:
+        return system.cluster.list("networkpolicies", system.namespace)
+    except ApiError:
+        return []

@@ -142,6 +142,8 @@ class Failover(Incident):
             if seen.leader is None or seen.leader.name == self.leader.name:
                 return [*self.blame(limit or math.inf), f"no other member took over from {self.leader.name}: {seen}"]
             confirming = {one.answered_by for one in self.confirmed_after()}
+            if not any(one.answered_by for one in self.traffic.attempts(self.traffic.leading)):
+                return []  # its confirmations name no member
             return [] if seen.leader.name in confirming else [f"{seen.leader.name} has confirmed no write"]
 
         matcher = without_complaints("another primary", complaints)
@@ -193,10 +195,10 @@ def demand_writes_again(world: World, noun: str, limit: float) -> None:
         demand_writes(world.incident, noun, limit)
 
 
-def demand_writes(incident: Incident, noun: str, limit: float, what: Callable[[], str] = str) -> None:
-    """Judges the writers' downtime. `what`, called afterwards, may say more exactly what the store failed to do."""
+def demand_writes(incident: Incident, noun: str, limit: float) -> None:
+    """Judges the writers' downtime."""
     judged = incident.judge(limit)
-    reason = f"The {noun} {what() or 'did not accept new data'} again in time: {judged.verdict.reason}"
+    reason = f"The {noun} did not accept new data again in time: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"writes confirmed within {limit:g} s"), reason)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Literal
 
+from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.base import Fault
@@ -32,6 +33,8 @@ def lose_leader(world: World, noun: str, loss: str) -> Failover:
     """The primary is killed: restarted in its pod, or replaced."""
     incident = begin(world, noun)
     incident.once = True
+    if loss == "deleted" and not (incident.store.entry.failover or incident.store.entry.way_in):
+        raise Skipped(f"the profile names no Service of the {noun}, so its new pod could not be found")
     fault, budget = incident.store.lost(incident.leader, loss), incident.budget("restart")
     return incident.strike(fault, budget)
 
@@ -162,6 +165,8 @@ def leader_off_control_plane(world: World) -> None:
     system = world.installation
     carrying = {body["metadata"]["name"] for body in system.cluster.list("nodes", labels=_CONTROL_PLANE)}
     if system.database.leading_pod().node in carrying:
+        if not system.database.entry.switchover:
+            raise Skipped("its primary is on a control plane node, and holdfast cannot ask it for a switchover")
         hand_over(world, carrying)
 
 

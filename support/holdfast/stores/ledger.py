@@ -73,7 +73,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
         if not any(one.start >= incident.in_effect for one in incident.traffic.attempts(probe)):
             raise Unknown(f"there were no {incident.traffic.all_titles[probe]} after the fault: nothing is known")
     store = store_of(incident.system, noun)
-    members = store.entry.least
+    members = store.holding
     complete: ComplaintMatcher[ReadBack] = without_complaints(
         f"the ledger of {members} members",
         lambda read: [] if len(read.verdicts) >= members else [f"the ledger of {len(read.verdicts)} members: {read}"],
@@ -84,7 +84,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
 
 def _read_members(incident: Incident, store: Store) -> ReadBack:
     leader = store.leading_pod()
-    followers = [pod for pod in store.pods() if pod.uid != leader.uid and not pod.leaving]
+    followers = [pod for pod in store.holders() if pod.uid != leader.uid]
     store.await_caught_up(incident.world, leader, followers)
     return _read(incident, [(pod.name, partial(store.stored, pod, incident.traffic)) for pod in (leader, *followers)])
 
@@ -124,7 +124,7 @@ def keeps_what_was_confirmed(incident: Incident, noun: str = DATABASE) -> Compla
 
     An observer that was lost with its node has confirmed nothing after the fault, and need not have.
     """
-    members, needed_after = store_of(incident.system, noun).entry.least, 0 if incident.traffic.abandoned else NEEDED
+    members, needed_after = store_of(incident.system, noun).holding, 0 if incident.traffic.abandoned else NEEDED
     told = (incident.missing, incident.why_missing(), needed_after, incident.traffic.written)
     return keeps_every_confirmed_write(members, *told)
 
@@ -146,4 +146,4 @@ def _read(incident: Incident, places: Sequence[Place], probes: Sequence[str] = (
     incident.stop_all()
     attempts = traffic.attempts(*(probes or traffic.writers))
     rows_at = [(place, traffic.known(rows())) for place, rows in places]
-    return ReadBack([compare(attempts, rows, place, incident.fault) for place, rows in rows_at])
+    return ReadBack([incident.tolerated(compare(attempts, rows, place, incident.fault)) for place, rows in rows_at])

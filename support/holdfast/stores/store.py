@@ -13,9 +13,11 @@ from holdfast.base.waiting import Deadline, Unknown, throughout
 from holdfast.clients.sql import SqlClient
 from holdfast.discovery import namespace, workload
 from holdfast.faults.base import Fault
+from holdfast.kube import Cluster
 from holdfast.kube.workloads import is_on_claim
 from holdfast.observer.ledger import LedgerVerdict, StoredRow
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.profiles import Profile
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import DATABASE, StoreSection
 from holdfast.scenario.incident import Incident
@@ -110,6 +112,24 @@ class Store(Workload, ABC):
             raise Unknown(f"the {self.name} has no primary: {seen}")
         return seen.leader
 
+    @property
+    def is_watched(self) -> bool:
+        """Whether its roles count. Those of a store without failover do only in its own scenarios."""
+        return bool(self.entry.failover or (self.system.subject and not self.system.profile.web))
+
+    @property
+    def holding(self) -> int:
+        """The number of members that must have each write."""
+        return self.entry.least
+
+    def holders(self) -> list[Pod]:
+        """Those members, as far as they are there."""
+        return [pod for pod in self.pods() if not pod.leaving]
+
+    def try_out(self) -> list[str]:
+        """For `profile check`: signs in and asks, and writes nothing. What is wrong; raises AccessDenied."""
+        return list(self.leadership(Deadline(LOOK_S)).disputes)
+
     def followers(self) -> list[Pod]:
         """The ready replicas."""
         leader = self.leading_pod()
@@ -146,13 +166,14 @@ class Store(Workload, ABC):
 
         return split_brain.signs(world)
 
-    def not_persistent(self) -> list[str]:
+    def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
         """Names the members whose data lies on no PersistentVolumeClaim; empty when all data outlives its pod."""
-        if not (pods := self.ready_pods()):
+        if not (pods := among or self.ready_pods()):
             raise Unknown(f"no member of the {self.name} is ready to tell where it keeps its data")
         folder, container = self.data_folders(pods[0])[0], self.entry.container
         bodies = self.system.parts.bodies(self.name)
         lost = sorted(body["metadata"]["name"] for body in bodies if not is_on_claim(body, container, folder))
+        lost = [name for name in lost if not among or name in [pod.name for pod in among]]
         return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(lost)}"] if lost else []
 
     def failover_blocked(self) -> str:
@@ -196,6 +217,8 @@ class Kind:
     host_variable: str = ""  # the env variable by which applications usually find this database; a release breaks it
     companions: Mapping[type[Section], type[Workload]] = field(default_factory=dict)
     needs: Mapping[str, str] = field(default_factory=dict)  # attribute of the section -> meaning of @needs.<key>.<it>
+    # Those of the needs that only the cluster can answer -> why it is lacking, or nothing.
+    asks: Mapping[str, Callable[[Cluster, Profile], str]] = field(default_factory=dict)
     steps: Sequence[Path] = ()  # files with sentences of its own
     victims: Sequence[Victim] = ()  # beside those that every store has
     words: Mapping[str, Mapping[str, object]] = field(default_factory=dict)  # parameter type -> word -> meaning

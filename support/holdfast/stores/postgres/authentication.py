@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import re
+from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import QuestionFailed
 from holdfast.profiles import model
 from holdfast.stores.access import access_denied
+
+if TYPE_CHECKING:
+    from holdfast.stores.postgres.cluster import Postgres
 
 FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
 MONITOR = "GRANT pg_monitor TO {user};"
@@ -23,6 +27,10 @@ _REMEDIES = {
         "CREATE DATABASE {database} OWNER {user}; or correct `account.database`."
     ),
     r"permission denied for database": "GRANT CONNECT ON DATABASE {database} TO {user};",
+    r"requires a valid client certificate|certificate required": (
+        "Name a client certificate: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
+    ),
+    r"server does not support SSL": "Remove the key `tls` from the profile.",
     r"pg_hba\.conf|certificate|authentication (failed|method)": (
         "Put this line at the top of pg_hba.conf: host {database} {user} <the pods' CIDR> scram-sha-256"
     ),
@@ -34,6 +42,15 @@ def turned_away(name: str, who: str, account: model.Account, error: QuestionFail
     fitting = (remedy for words, remedy in _REMEDIES.items() if re.search(words, error.error))
     remedy = MONITOR if error.sqlstate == FORBIDDEN else next(fitting, "")
     return access_denied(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
+
+
+def of_proxy(database: Postgres, error: QuestionFailed) -> AccessDenied | None:
+    """The same for a pooler, which has its own list of users and databases."""
+    if not any(re.search(words, error.error) for words in (*_REMEDIES, "SSL required|md5 authentication")):
+        return None
+    remedy = "Let the pooler pass {user} to the database {database}: in its list of users and that of databases."
+    seen = f"the Service {database.entry.way_in}: {error.error}"
+    return access_denied(database.name, seen, filled(remedy, database.account))
 
 
 def filled(remedy: str, account: model.Account) -> str:

@@ -82,9 +82,7 @@ def operated_takeover(lease: float, retry: float, *waits: tuple[str, float]) -> 
     """An operator makes another member the primary; `waits`: for what it waits before, and for how long."""
     return budget(
         "takeover by an operator",
-        *(one for one in waits if one[1]),
-        ("lease", lease),
-        ("retry", retry),
+        *(one for one in (*waits, ("lease", lease), ("retry", retry)) if one[1]),
         ("promotion", _PROMOTION),
         ("leader address", _LEADER_ADDRESS),
     )

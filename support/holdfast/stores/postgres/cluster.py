@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Mapping, Sequence
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any, cast
 
 from hamcrest import not_
@@ -18,8 +18,11 @@ from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.stores.access import Access, access_denied
+from holdfast.stores.credentials import name_at, password_of, tls_of
 from holdfast.stores.postgres import authentication, durability
+from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.manager import Manager
+from holdfast.stores.postgres.members import OWN_VIEW, REPLICATION, WHO, by_pod
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
 from holdfast.stores.postgres.settings import PAUSED, is_synchronous
 from holdfast.stores.postgres.table import OwnTable, table_in
@@ -33,25 +36,13 @@ from holdfast.stores.postgres.view import (
     synchronous_in,
 )
 from holdfast.stores.store import LOOK_S, Leadership, Store
+from holdfast.stores.way_in import WayIn
 
 SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')  # postmaster first: it starts no further child
 _HISTORY = 3  # changes of the primary that a diagnosis lists
 _RENEWAL_S = 0.05  # seconds between two looks at the lease
 _SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = %s"
 _ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
-
-_REPLICATION = """
-SELECT application_name AS name, state, sync_state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)::bigint AS lag
-FROM pg_stat_replication
-"""
-# A replica that does not stream reports the timeline of its last checkpoint.
-_OWN_VIEW = """
-SELECT pg_is_in_recovery() AS follows, (SELECT status FROM pg_stat_wal_receiver) AS receiver,
-  CASE WHEN pg_is_in_recovery()
-    THEN coalesce((SELECT received_tli FROM pg_stat_wal_receiver), (SELECT timeline_id FROM pg_control_checkpoint()))
-    ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int
-  END AS timeline
-"""
 
 
 class Postgres(Store):
@@ -64,6 +55,8 @@ class Postgres(Store):
         super().__init__(system, name)
         beside = [self.entry.manager_port] if self.entry.manager_port else []
         self._access = Access(self, self.entry.port, "port", "", beside)
+        self._way = WayIn(self, self.entry.way_in)
+        self.proxied = False  # whether a pooler or proxy was seen on the way for writes
 
     @classmethod
     def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
@@ -71,9 +64,16 @@ class Postgres(Store):
         key = cast(PostgresSection, entry).manager
         return (*(MANAGERS[key].processes if key else ()), SERVER)
 
+    @cached_property
+    def account(self) -> model.Account:
+        """The suite's own, with the names that a Secret has."""
+        kept = self.entry.account
+        places = {"user": kept.user_from, "database": kept.database_from}
+        return kept.model_copy(update={key: name_at(self, place) for key, place in places.items() if place})
+
     @property
     def _reader(self) -> model.Account:
-        return self.system.reader or self.entry.account
+        return self.system.reader or self.account
 
     @cached_property
     def sql(self) -> SqlClient:
@@ -83,7 +83,7 @@ class Postgres(Store):
     @cached_property
     def own_sql(self) -> SqlClient:
         """Writes to the suite's own table, and to nothing else."""
-        return self._sql_as(self.entry.account)
+        return self._sql_as(self.account)
 
     @property
     def own_table(self) -> OwnTable:
@@ -96,17 +96,18 @@ class Postgres(Store):
 
     @cached_property
     def manager(self) -> Manager:
-        """What fails it over. Raises Unknown when the profile does not say."""
-        if not self.entry.manager:
-            raise Unknown(f"the profile does not say what fails {self.name} over (key {' or '.join(MANAGERS)})")
-        return MANAGERS[self.entry.manager].open(self, self.entry.failover)
+        """What fails it over; without one, only the members are asked."""
+        return MANAGERS[self.entry.manager].open(self, self.entry.failover) if self.entry.manager else BySql(self)
+
+    @property
+    def keeps_record(self) -> bool:
+        """Whether its manager records which member leads, and each change."""
+        return bool(getattr(self.manager, "keeps_record", True))
 
     @property
     def roles(self) -> tuple[str, str, str]:
-        """The role label, and its values on the primary and on a replica. Raises Unknown without a failover manager."""
-        if self.entry.failover is None:
-            raise Unknown(f"no manager fails {self.name} over, so its members have no roles")
-        return self.entry.failover.roles
+        """The role label, and its values on the primary and on a replica; empty where none is known."""
+        return self.entry.failover.roles if self.entry.failover else ("", "", "")
 
     @property
     def leader_address(self) -> str:
@@ -128,7 +129,7 @@ class Postgres(Store):
     def problems(self, deadline: Deadline) -> list[str]:
         """Also requires one undisputed primary whose replicas follow it as configured."""
         found = Workload.problems(self, deadline)
-        if self.entry.failover is None:
+        if not self.is_watched:
             return found
         view = self.view(deadline)
         copied = [*asynchrony_in(view), *view.unsafe_durability] if is_synchronous(view.settings) else []
@@ -137,12 +138,13 @@ class Postgres(Store):
     def unsettled(self, deadline: Deadline) -> list[str]:
         """The primary is disputed, or a replica does not stream. Asynchronous replication is only a setting."""
         settled = follow_one_leader(self.entry.least - 1)
-        return list(settled.complaints(self.view(deadline))) if self.entry.failover else []
+        return list(settled.complaints(self.view(deadline))) if self.is_watched else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """It is also a gap when no replica is synchronous, or a commit does not wait for it."""
         view = self.view(deadline)
-        gaps = [*gaps_in(view, self.entry.least - 1), *asynchrony_in(view), *view.unsafe_durability]
+        copied = [*asynchrony_in(view), *view.unsafe_durability] if self.entry.failover else []
+        gaps = [*gaps_in(view, self.entry.least - 1), *copied]
         leader = view.leader.pod if view.leader else None
         return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline)
 
@@ -152,7 +154,9 @@ class Postgres(Store):
             self.demand_access()
             if not (pods := self.ready_pods()):
                 raise Unknown(f"no member of {self.name} is ready to tell its settings")
-            return self._losses(pods[0], [], replicated=False)
+            primary = self.leading_pod() if pods[1:] else pods[0]
+            lost = [] if self.entry.failover or not self.is_watched else self.not_persistent([primary])
+            return self._losses(primary, [], list(map(Final, lost)), replicated=False)
         view = self.view(deadline)
         if view.leader is None or view.leader.follows is None:
             return [*asynchrony_in(view), *view.unsafe_durability]
@@ -168,14 +172,14 @@ class Postgres(Store):
         self._access.judge(pods, {pod.name: told for pod in pods if (told := self.silence(pod.ip, _ASK_S))})
 
     def leader_record(self) -> tuple[str, str]:
-        """The member in the leader record, and the only address behind the write Service; empty when there is none.
+        """The member in the leader record, and the address of the one that writes go to; empty when there is none.
 
-        Without a failover manager, the only member is the primary.
+        Without a failover manager, an only member is the primary.
         """
-        if self.entry.failover is None:
+        if self.entry.failover is None and self.entry.least == 1:
             pods = self.ready_pods()
             return (pods[0].name, pods[0].ip) if len(pods) == 1 else ("", "")
-        named, behind = self._leading()
+        named, behind, _ = self._leading()
         return named, behind[0] if len(behind) == 1 else ""
 
     def leading_pod(self) -> Pod:
@@ -196,7 +200,7 @@ class Postgres(Store):
 
     def view(self, deadline: Deadline) -> ClusterView:
         """All sources, each asked anew, none longer than a few seconds."""
-        named, behind = self._leading()
+        named, behind, unanswered = self._leading()
         address = behind[0] if len(behind) == 1 else ""
         replication = self._replication(address)
         return ClusterView(
@@ -207,8 +211,9 @@ class Postgres(Store):
             replication=replication,
             settings=self.settings(),
             leader_label=self.roles[1],
-            unsafe_durability=self._unsafe_durability(address),
+            unsafe_durability=self._unsafe_durability(address) if self.entry.failover else (),
             behind=behind,
+            unanswered=unanswered,
         )
 
     def settings(self) -> Mapping[str, Any]:
@@ -261,16 +266,41 @@ class Postgres(Store):
         seen = [", ".join(f"{name} {value}" for name, value in settings.lines()), str(settings.takeover())]
         return [*seen, f"history: {'; '.join(history) or 'no change of leadership yet'}"], settings.blame(limit)
 
-    def _sql_as(self, kept: model.Account, port: int = 0, database: str = "") -> SqlClient:
-        account = Account(kept.user, self.system.secret(kept.secret), database or kept.database)
-        return SqlClient(self.system.observer, account, port or self.entry.port)
+    def login(self, kept: model.Account, database: str = "") -> Account:
+        """An account with its password and its certificate."""
+        return Account(kept.user, password_of(self, kept.secret), database or kept.database, self._tls)
 
-    def _leading(self) -> tuple[str, list[str]]:
-        """The member in the leader record, and every address behind the write Service."""
-        service = next(iter(self.entry.services))
-        body = self.system.cluster.get("endpoints", service, self.system.namespace)
-        behind = [entry["ip"] for subset in body.get("subsets") or [] for entry in subset.get("addresses") or []]
-        return self.manager.leader(body), behind
+    @cached_property
+    def _tls(self) -> Mapping[str, str] | None:
+        return tls_of(self, self.entry.tls)
+
+    def _sql_as(self, kept: model.Account, port: int = 0, database: str = "") -> SqlClient:
+        return SqlClient(self.system.observer, self.login(kept, database), port or self.entry.port)
+
+    def _leading(self) -> tuple[str, list[str], str]:
+        """The member in the leader record, the addresses to which writes go, and why a proxy did not tell them."""
+        behind = self._way.look()
+        addresses, unanswered = behind.addresses, ""
+        if behind.proxied:
+            self.proxied = True
+            try:
+                addresses = self._answering()
+            except QuestionFailed as error:
+                if not self._way.proven and (refused := authentication.of_proxy(self, error)):
+                    raise refused from error
+                self._way.demand_access(behind, error.error)
+                addresses, unanswered = [], f"no member answers through the Service {self._way.service}: {error.error}"
+        if self.keeps_record:
+            return self.manager.leader(behind.endpoints), addresses, unanswered
+        return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, unanswered
+
+    def _answering(self) -> list[str]:
+        """The address of the member that answers through the proxy. Raises QuestionFailed."""
+        started = self.own_sql.value(self.leader_address, WHO, within=_ASK_S)
+        self._way.proven, pods = True, self.pods()
+        for pod in () if started in self.aliases else pods:
+            self._member(pod, Deadline(_ASK_S))
+        return [pod.ip for pod in pods if pod.name == self.aliases.get(started)]
 
     def _synchronous(self, replication: Callable[[], Sequence[Row]]) -> str:
         noted = self.manager.synchronous()
@@ -298,22 +328,23 @@ class Postgres(Store):
         label = pod.labels.get(self.roles[0], "")
         names, unsaid = self.manager.named_by(pod, deadline.left(at_most=_ASK_S) or _ASK_S)
         try:
-            own = self.sql.ask(pod.ip, _OWN_VIEW, within=_ASK_S)[0]
+            own = self.sql.ask(pod.ip, OWN_VIEW, within=_ASK_S)[0]
         except QuestionFailed as error:
             self._demand_authentication(pod.name, error)
             return Member(pod, label, None, "", names, error=f"does not answer: {error.error}")
+        self.aliases[str(own.get("started"))] = pod.name
         receiver, timeline = str(own["receiver"] or ""), int(own["timeline"] or 0)
         return Member(pod, label, bool(own["follows"]), receiver, names, timeline, unsaid)
 
     def _replication(self, address: str) -> list[Row]:
         try:
-            rows = self.sql.ask(address, _REPLICATION, within=_ASK_S) if address else []
+            rows = self.sql.ask(address, REPLICATION, within=_ASK_S) if address else []
         except QuestionFailed:
             return []  # the view then shows a primary without replicas
         if any(row["state"] is None for row in rows):
             seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
             raise access_denied(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))
-        return rows
+        return by_pod(rows, [pod for pod in self.pods() if pod.ip != address]) if rows else []
 
     def _unsafe_durability(self, address: str) -> list[str]:
         try:
@@ -326,28 +357,12 @@ class Postgres(Store):
         self, leader: Pod, replicas: Sequence[Pod], known: Sequence[str] = (), *, replicated: bool = True
     ) -> list[str]:
         """The known risks, and those of settings and tables. AccessDenied: if there is none but one may be hidden."""
-
-        def sql_in(database: str) -> SqlClient:
-            return self._sql_as(self._reader, database=database)
-
-        databases, settings = durability.databases_of(self.sql, leader.ip), list[durability.Setting]()
-        for pod in (leader, *replicas):
-            server = "the server" if pod is leader else f"the server {pod.name}, a replica"
-            for one in durability.read_settings(self.sql, pod.ip, server):
-                hidden = one.value is None
-                settings.append(durability.revealed(one, self.sql, pod.ip, map(sql_in, databases)) if hidden else one)
-        # Replicas repeat the settings of roles and databases.
-        risks = dict.fromkeys(risk for one in settings if (risk := one.risk(replicated=replicated)))
-        found = [*known, *map(Final, (*risks, *durability.unlogged(sql_in, leader.ip, databases)))]
-        if not found and any(one.value is None for one in settings):
+        sql_in = partial(self._sql_as, self._reader, 0)
+        found, hidden = durability.risks_of(sql_in, leader, replicas, replicated=replicated)
+        if hidden and not (known or found):
             seen = f"a synchronous_commit that is set for {self._reader.user} or its database hides the server's"
-            remedy = (
-                "ALTER ROLE {user} RESET synchronous_commit; "
-                "ALTER ROLE {user} IN DATABASE {database} RESET synchronous_commit; "
-                "or name a database without this setting (key `account.database`)."
-            )
-            raise access_denied(self.name, seen, authentication.filled(remedy, self._reader))
-        return found
+            raise access_denied(self.name, seen, authentication.filled(durability.UNHIDE, self._reader))
+        return [*known, *map(Final, found)]
 
 
 def postgres_of(system: Installation) -> Postgres:

@@ -4,32 +4,32 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
+from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import COPYING, Found, PromisesAtRisk, Workload, port_of
+from holdfast.discovery.proxies import Proxy, by_store, proxy_of
+from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged, nearest, port_of
 from holdfast.kube import Json
 from holdfast.stores.postgres.section import MANAGERS
 
 _PORT = 5432
-_PROGRAMS = re.compile(r"^(postgres(ql)?|postgis|spilo(-\d+)?|timescaledb(-ha)?|pgvector|patroni|postgresql-repmgr) ")
-_PASSWORDS = re.compile(r"(PATRONI_SUPERUSER_|PG|POSTGRES_|POSTGRESQL_)(POSTGRES_)?PASSWORD(_SUPERUSER)?")
-_DATABASES = ("POSTGRES_DB", "POSTGRES_DATABASE", "POSTGRESQL_DATABASE")
 ENDANGERED = PromisesAtRisk(
     spare="PG-103, PG-108", readiness="PG-102", budget="PG-102", machines="PG-108", volume="PG-109"
 )
+_ALONE = PromisesAtRisk(spare="", readiness="PG-111", budget="", machines="", volume="PG-109, PG-111")
 TAKEOVER_S = 30.0  # seconds that PG-103 promises
 ASYNCHRONOUS = "replicas are asynchronous: confirmed writes can be lost in a failover (PG-104)"
 PAUSED = "automatic failover is paused: no member takes over (PG-102, PG-103, PG-106)"
 UNPUBLISHED = "no publication of its database may take in new tables"
+_NO_FAILOVER = "nothing fails it over: writes stop until its primary is back (PG-111)"
 _OFF = ("off", "false", "no", "0")
-# Managers that keep their records where the cluster does not show them.
-_MANAGERS = re.compile(r"patroni|repmgr|stolon", re.IGNORECASE)
 
 
 def server_of(one: Workload) -> Json | None:
     """The container that is a PostgreSQL; None when there is none."""
-    return one.server(_PORT, _PROGRAMS)
+    return one.server(_PORT, pattern("postgres.servers"))
 
 
 def resources() -> Mapping[str, str]:
@@ -37,55 +37,111 @@ def resources() -> Mapping[str, str]:
 
 
 def databases(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
-    """Each PostgreSQL there: those that a manager claims, then the others."""
+    """Each PostgreSQL there, with its poolers: those that a manager claims, then the others."""
     servers = {one: server for one in workloads if (server := server_of(one))}
-    claimed = [pair for manager in MANAGERS.values() for pair in manager.discover(around, servers)]
-    yield from (found for one, found in claimed if one is None)
-    managed = dict(claimed)
-    for one, server in servers.items():
-        if one.is_replica_only(server) and (one not in managed or managed[one].section):
-            yield Found("", one.name, "a PostgreSQL that is only a replica of another one", {})
+    found = [one for manager in MANAGERS.values() for one in manager.discover(around, servers)]
+    claimed = {(one.kind, name) for entry in found for one in entry.covers for name in one.names}
+    found += _unclaimed({one: server for one, server in servers.items() if (one.kind, one.name) not in claimed})
+    others = (one for one in workloads if found and one not in servers)
+    proxies = filter(None, (proxy_of(one, _PORT, own="postgres.poolers", general="postgres.proxies") for one in others))
+    before = by_store(list(proxies), [one.covers[0] for one in found if one.section and one.covers])
+    return (_through(one, before[one.covers[0]]) if one.section and one.covers else one for one in found)
+
+
+def _unclaimed(servers: Mapping[Workload, Json]) -> Iterator[Found]:
+    """Workloads of one owner are one database, and a replica belongs to the primary that it names."""
+    copies = [one for one, server in servers.items() if one.is_replica_only(server)]
+    groups: dict[object, list[Workload]] = {}
+    for one in (one for one in servers if one not in copies):
+        groups.setdefault(one.owner or one, []).append(one)
+    members = {group[0]: group for group in groups.values()}
+    for one in copies:
+        primary = nearest(one, [first for first in members if first.kind == one.kind])
+        if primary:
+            members[primary].append(one)
         else:
-            yield managed.get(one) or _bare(one, server)
+            yield Found("", one.name, "a PostgreSQL that is only a replica of another one", {}, covers=[one])
+    for first, group in members.items():
+        yield _by_sql(merged(group), servers[first], fixed=any(one in copies for one in group))
 
 
-def _bare(one: Workload, server: Json) -> Found:
-    entry, risks = entry_of(one, server, one.balanced), list(one.risks(server, ENDANGERED))
-    manager = _MANAGERS.search(" ".join([str(server.get("image")), *one.settings(server), one.text(server)]))
+def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
+    """`fixed`: the first workload is the primary for good."""
+    text, port = f"{one.owner}\n{server.get('image')}\n{one.text(server)}", port_of(server, _PORT)
+    manager = named_in("postgres.managers", text) if one.size > 1 else ""
+    manager = manager or ("an operator" if one.size > 1 and not fixed and one.services_for("leading") else "")
+    own = replace(one, others=()).leading_to(port)
+    writes = one.services_for("leading") or own
+    entry = entry_of(one, server, writes) | read_service(one, [its for its in one.leading_to(port) if its not in own])
     if manager:
-        unseen = [f"whether {manager[0].lower()} may fail it over, and how its members replicate"]
-        return described(one, f"managed by {manager[0].lower()}", entry, risks, unseen)
+        risks = [
+            *one.risks(server, ENDANGERED),
+            *([] if pattern("postgres.synchronous").search(text) else [ASYNCHRONOUS]),
+        ]
+        risks += [] if one.services_for("leading") else [to_replicas(entry)]
+        unseen = [f"how soon {manager} fails it over"]
+        return described(one, server, f"which {manager} fails over", entry | {"failover_by": manager}, risks, unseen)
+    risks = [*one.risks(server, _ALONE), _NO_FAILOVER]
     if one.size == 1:
-        return described(one, "without a failover manager", entry, risks)
-    risks.append("nothing fails it over: no other member takes over (PG-103)")
-    return described(one, "without a failover manager", entry, risks, ["how its members replicate"])
+        return described(one, server, "without failover", entry, risks)
+    if fixed:
+        how = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
+        return described(one, server, f"a primary with {one.size - 1} {how} replicas and no failover", entry, risks)
+    unseen = ["how its members replicate; if something fails it over, name it: `failover_by: <name>`"]
+    return described(one, server, "without a failover manager that holdfast recognises", entry, risks, unseen)
+
+
+def to_replicas(entry: Mapping[str, Any]) -> str:
+    return f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too (PG-101)"
+
+
+def _through(found: Found, proxies: Sequence[Proxy]) -> Found:
+    """Downtime is measured on the way that applications take."""
+    covers = [*found.covers, *(one.workload for one in proxies)]
+    for_writes = [one for one in proxies if not pattern("postgres.for_reads").fullmatch(one.service)]
+    if not for_writes:
+        return replace(found, covers=covers)
+    proxy, direct = for_writes[0], found.entry.get("service")
+    way = proxy.address(found.entry.get("port", _PORT))
+    keeps = direct and to_replicas(found.entry) not in found.risks
+    comment = f"writers take the first, as applications do; {proxy.program} must let the account pass"
+    return replace(
+        found,
+        what=f"{found.what}; {proxy.told}",
+        entry={**found.entry, "service": [way, direct] if keeps else way},
+        risks=[*(risk for risk in found.risks if risk != to_replicas(found.entry)), *proxy.risks("PG-102, PG-108")],
+        comments={**found.comments, "service": comment if keeps else comment.partition("; ")[2]},
+        covers=covers,
+        shut_out=[*found.shut_out, *proxy.workload.shut_out(proxy.target)],
+    )
 
 
 def described(
     one: Workload,
+    server: Json,
     above: str,
     entry: Mapping[str, Any],
     risks: Sequence[str],
     unseen: Sequence[str] = (),
     account: str = f"an account with fewer privileges will do; {UNPUBLISHED}",
+    ports: Sequence[int] = (),
 ) -> Found:
+    """`ports`: those of its manager."""
     what = f"a PostgreSQL of {one.size} members" if one.size > 1 else "a single PostgreSQL"
-    lacking = [word for word in ("secret", "user") if not entry["account"][word]]
-    if not lacking:
-        return Found("postgres", one.name, f"{what}, {above}", entry, risks, unseen, {"account": account})
-    told = f"{' and '.join(lacking)} of an account"
-    sources = [source for part in one.template["containers"] for source in part.get("envFrom", [])]
-    likely = next((source["secretRef"]["name"] for source in sources if "secretRef" in source), "secret")
-    # Something must stand there, so that the profile can be read; this is what the usual image demands.
-    secret = entry["account"]["secret"] or f"{likely}/POSTGRES_PASSWORD"
-    entry = {**entry, "account": {**entry["account"], "secret": secret}}
-    comments = {"account": f"put in the {told}: no setting tells it"}
-    return Found("postgres", one.name, f"{what}, {above}", entry, risks, [*unseen, f"the {told}"], comments)
+    if entry["account"]["secret"] is None:
+        sources = [source["secretRef"]["name"] for source in server.get("envFrom", []) if "secretRef" in source]
+        # Something must stand there, so that the profile can be read; this is what the usual image demands.
+        guess = f"{sources[0]}/POSTGRES_PASSWORD" if sources and not one.around.secret_keys else ""
+        entry = {**entry, "account": {**entry["account"], "secret": guess}}
+        unseen, account = [*unseen, "the secret of an account"], "put in the secret of an account: no setting tells it"
+    closed = one.shut_out(entry.get("port", _PORT), *ports)
+    return Found("postgres", one.name, f"{what}, {above}", entry, risks, unseen, {"account": account}, [one], closed)
 
 
-def read_service(one: Workload, label: str) -> dict[str, str]:
-    copying = [service for service in one.services if service["spec"]["selector"].get(label) in COPYING]
-    return {"followers": copying[0]["metadata"]["name"]} if copying else {}
+def read_service(one: Workload, others: Sequence[Json] = ()) -> dict[str, str]:
+    """The Service that selects the replicas' role, or else the first of the others."""
+    found = [*one.services_for("copying"), *others]
+    return {"followers": found[0]["metadata"]["name"]} if found else {}
 
 
 def confirms_early(server: Mapping[str, Any]) -> bool:
@@ -95,14 +151,42 @@ def confirms_early(server: Mapping[str, Any]) -> bool:
 
 
 def entry_of(one: Workload, server: Json, services: Sequence[Json]) -> dict[str, Any]:
-    """What every PostgreSQL has; what could not be seen of the account is empty."""
-    (secret, variable), settings = one.password(server, _PASSWORDS), one.settings(server)
-    named = (variable.replace("PASSWORD", word) for word in ("USERNAME", "USER"))
-    user = next((settings[name] for name in named if name in settings), "postgres")
-    # The application's database may be published. A superuser can make the suite's table in the one for maintenance.
-    official = "POSTGRES_USER" in settings and "bitnami" not in str(server.get("image"))  # which makes a superuser
-    databases = () if user == "postgres" or "SUPERUSER" in variable or official else _DATABASES
-    database = next((settings[name] for name in databases if settings.get(name)), "postgres")
-    account = {"secret": secret, "user": user, "database": database}
+    """What every PostgreSQL has; a secret that could not be seen is None."""
     reached = one.reached(port_of(server, _PORT), services[:1])
-    return {**one.entry(server, _PORT), **reached, "account": account, **one.volume(server)}
+    return {**one.entry(server, _PORT), **reached, "account": _account(one, server), **one.volume(server)}
+
+
+def _account(one: Workload, server: Json) -> dict[str, Any]:
+    (secret, variable), sources = one.password(server, hint("postgres.passwords")), one.sources(server)
+    if not secret and (made := _of_operator(one)):
+        return made
+    settings, secrets = sources.settings, sources.secrets
+    trusts = any(settings.get(name) == value for name, value in hint("postgres.without_password").items())
+
+    def said(key: str, names: Sequence[str]) -> dict[str, str]:
+        name = next((name for name in names if name in secrets or settings.get(name)), "")
+        return {f"{key}_from": secrets[name]} if name in secrets else {key: settings.get(name, "postgres")}
+
+    user = said("user", [(variable or "POSTGRES_PASSWORD").replace("PASSWORD", word) for word in ("USERNAME", "USER")])
+    # The application's database may be published. A superuser can make the suite's table in the one for maintenance.
+    official = "POSTGRES_USER" in settings | secrets and not any("BITNAMI" in name for name in settings)
+    official = official and "bitnami" not in str(server.get("image"))  # only the official image makes a superuser
+    mighty = official or user == {"user": "postgres"} or pattern("postgres.superusers").fullmatch(variable)
+    names = [] if mighty else list(filter(pattern("postgres.databases").fullmatch, settings | secrets))
+    return {"secret": secret or ("" if trusts else None), **user, **said("database", names)}
+
+
+def _of_operator(one: Workload) -> dict[str, str]:
+    """A Secret that is named after the database's cluster, and that only applications use."""
+    clusters = [value for key, value in one.labels.items() if pattern("any.release_labels").fullmatch(key)]
+    for words in hint("postgres.secrets"):
+        for name, keys in one.around.secret_keys.items():
+            if (
+                "password" in keys
+                and re.fullmatch(words, name)
+                and name.startswith(tuple(f"{its}-" for its in clusters))
+            ):
+                user = next(({"user_from": f"{name}/{key}"} for key in ("user", "username") if key in keys), None)
+                database = {"database_from": f"{name}/dbname"} if "dbname" in keys else {"database": "postgres"}
+                return {"secret": f"{name}/password", **(user or {"user": "postgres"}), **database}
+    return {}

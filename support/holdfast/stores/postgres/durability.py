@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from holdfast.clients.sql import QuestionFailed, Row, SqlClient
+from holdfast.scenario.workloads import Pod
 
 _ASK_S = 3.0  # seconds; catalogues answer in milliseconds
 _SHOWN = 3  # unlogged tables of one database
@@ -46,6 +47,10 @@ SELECT pg_read_file('postmaster.opts') AS options, coalesce(
   (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit' ORDER BY seqno DESC LIMIT 1), 'on'
 ) AS value
 """
+UNHIDE = (
+    "ALTER ROLE {user} RESET synchronous_commit; ALTER ROLE {user} IN DATABASE {database} RESET synchronous_commit; "
+    "or name a database without this setting (key `account.database`)."
+)
 _OPTION = re.compile(r"synchronous[_-]commit=(\w+)")
 
 
@@ -63,6 +68,21 @@ class Setting:
             return ""
         safe = "a second member has it" if replicated and self.name == _COMMIT else "it is"
         return f"a write is confirmed before {safe} on disk: {self.name} is {self.value} for {self.scope}"
+
+
+def risks_of(
+    sql_in: Callable[[str], SqlClient], leader: Pod, replicas: Sequence[Pod], *, replicated: bool
+) -> tuple[list[str], bool]:
+    """The risks of settings and tables, and whether a setting is hidden. `sql_in`: by database, empty for the usual."""
+    sql, settings = sql_in(""), list[Setting]()
+    databases = databases_of(sql, leader.ip)
+    for pod in (leader, *replicas):
+        server = "the server" if pod is leader else f"the server {pod.name}, a replica"
+        for one in read_settings(sql, pod.ip, server):
+            settings.append(revealed(one, sql, pod.ip, map(sql_in, databases)) if one.value is None else one)
+    # Replicas repeat the settings of roles and databases.
+    risks = dict.fromkeys(risk for one in settings if (risk := one.risk(replicated=replicated)))
+    return [*risks, *unlogged(sql_in, leader.ip, databases)], any(one.value is None for one in settings)
 
 
 def read_settings(sql: SqlClient, host: str, server: str = "the server") -> list[Setting]:

@@ -66,7 +66,7 @@ class PostgresFailover(Failover):
 
     def synchrony(self) -> list[str]:
         """Names asynchronous replication as a cause, if it is one."""
-        return [] if self.settings.synchronous_mode else ["no synchronous replica"]
+        return [] if self.settings.synchronous_mode or not self.store.entry.failover else ["no synchronous replica"]
 
     def why_missing(self) -> Sequence[str]:
         """What was wrong before the fault, and asynchronous replication."""
@@ -90,8 +90,12 @@ class PostgresFailover(Failover):
             attempts = self.traffic.attempts(self.traffic.leading)
             between = [one for one in attempts if one.start >= writable and one.end < back]
             found.append(why_late(between, in_place=self.led_after()[0] == self.leader.name))
+        if (database := postgres_of(self.system)).proxied:
+            found.append(
+                f"writes take the pooler or proxy behind the Service {database.entry.way_in}, which may add to it"
+            )
         if not direct.recovered:
-            found.append(f"no member confirmed writes again: {postgres_of(self.system).view(Deadline(LOOK_S))}")
+            found.append(f"no member confirmed writes again: {database.view(Deadline(LOOK_S))}")
         return found
 
     def figures(self, limit: float) -> Sequence[Figure]:

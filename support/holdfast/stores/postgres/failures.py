@@ -67,7 +67,7 @@ def diverge(world: World) -> Divergence:
     incident, database = Failover.of(world), postgres_of(world.installation)
     await_successor(incident)
     ledger = f"hf:{world.installation.run}:own-way-{secrets.token_hex(3)}"  # six digits: no two scenarios meet
-    where = (database.place(incident.leader), database.entry.account.database, database.table)
+    where = (database.place(incident.leader), database.account.database, database.table)
     fault = DatabaseDiverged(*where, ledger, _OWN_ROWS)
     injector(world).once(fault, [incident.leader], [incident.traffic.run], alongside=True)
     return Divergence(incident.leader.name, ledger, _OWN_ROWS)

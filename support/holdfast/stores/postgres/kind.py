@@ -10,12 +10,15 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.victim import Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.postgres import backup, discovery, failures, ledger, rejoin, tables, writer
+from holdfast.stores.access import access_denied
+from holdfast.stores.postgres import authentication, backup, discovery, failures, ledger, rejoin, tables, writer
 from holdfast.stores.postgres.cluster import Postgres
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
 from holdfast.stores.postgres.view import follow_one_leader
 from holdfast.stores.store import LOOK_S, Kind
+
+_MAY_CREATE = "SELECT has_database_privilege(current_database(), 'CREATE') AS may"
 
 
 class PostgresStore(Postgres):
@@ -24,6 +27,17 @@ class PostgresStore(Postgres):
     def write(self) -> Traffic:
         """Rows into the suite's own table, each on a new connection to the Service for writes."""
         return writer.write(self.system)
+
+    def try_out(self) -> list[str]:
+        """Also on the way of the writers, whose account must be able to make its table."""
+        self.demand_access()
+        if found := super().try_out():
+            return found
+        schema = self.entry.account.table_schema
+        if schema or self.own_sql.value(self.leader_address, _MAY_CREATE):
+            return []
+        remedy = authentication.filled("GRANT CREATE ON DATABASE {database} TO {user};", self.account)
+        raise access_denied(self.name, f"{self.account.user} may not make a table of its own", remedy)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """The rows of the system's clients and of holdfast's writers. Raises QuestionFailed."""
@@ -71,6 +85,9 @@ KIND = Kind(
     host_variable="POSTGRES_HOST",
     needs={
         "failover": "a PostgreSQL with a failover manager",
+        "no_failover": "a PostgreSQL without a failover manager",
+        "copies": "a PostgreSQL with replicas",
+        "copies_only": "a PostgreSQL with replicas and without a failover manager",
         "backup": "a PostgreSQL whose backups the profile names",
         **{key: f"a PostgreSQL with the key `{key}`" for key in MANAGERS},
     },

@@ -39,7 +39,7 @@ class Change:
 
     before: str
     others: Sequence[str]  # that have confirmed on a later timeline
-    history: HistoryEntry
+    history: HistoryEntry | None  # None: its manager keeps no record that holdfast can read
     causes: Sequence[str] = ()  # settings that keep others from taking over
     leads: str = ""  # after a switchover, the present primary: a name, or "nobody"
     steps: int = 1  # timelines between both, of a planned change: it must happen once
@@ -59,7 +59,8 @@ def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
     """From the confirmed writes, the members and the manager's history."""
     before, others = incident.leader.name, {one.answered_by for one in incident.taken_over()}
     causes = incident.settings.blame(incident.settings.takeover().seconds - 1)
-    seen = Change(before, sorted(others - {before}), history_entry(incident), causes)
+    recorded = postgres_of(incident.system).keeps_record
+    seen = Change(before, sorted(others - {before}), history_entry(incident) if recorded else None, causes)
     if not incident.planned:
         return seen
     view = postgres_of(incident.system).view(deadline)
@@ -77,7 +78,7 @@ def is_led_by_another() -> ComplaintMatcher[Change]:
         if not seen.others:
             return [*seen.causes, f"no other member took over from {seen.before}"]
         many = [] if seen.steps == 1 else [f"leadership changed {seen.steps} times instead of once"]
-        return [*many, *seen.history.lacks()]
+        return [*many, *(seen.history.lacks() if seen.history else ())]
 
     return without_complaints("another leader, and an entry in the history with time, reason and name", complaints)
 

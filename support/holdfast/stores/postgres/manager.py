@@ -21,7 +21,11 @@ if TYPE_CHECKING:
 
 
 class Manager(Protocol):
-    """Each answer is asked anew. It may also have `renewal()`, a text that changes when the lease is renewed."""
+    """Each answer is asked anew.
+
+    It may also have `renewal()`, a text that changes when the lease is renewed; `drops_slot(name)`, whether it drops
+    that replication slot when its member stays away; and `keeps_record = False`, if it has no leader record.
+    """
 
     repoints_replicas: bool  # whether it points replicas at a new primary; else they find it by reconnecting
 
@@ -59,7 +63,7 @@ class ManagerKind:
 
     section: type[ManagerSection]
     open: Callable[[Postgres, Any], Manager]  # gets its section
-    # The entries that it manages, each with the workload that it accounts for, if any.
-    discover: Callable[[Namespace, Mapping[Workload, Json]], Iterable[tuple[Workload | None, Found]]] = lambda *_: ()
+    # The entries that it manages, from the workloads that are a PostgreSQL, each with its server's container.
+    discover: Callable[[Namespace, Mapping[Workload, Json]], Iterable[Found]] = lambda *_: ()
     resources: Mapping[str, str] = field(default_factory=dict)  # see Kind
     processes: Sequence[Processes] = ()  # of its own in the container of each member

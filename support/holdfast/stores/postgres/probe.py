@@ -36,8 +36,7 @@ class DirectProbe(LedgerProbe):
         self._statement_s = float(spec.get("statement_s", 2.0))  # seconds until confirmed
         super().__init__(spec, self._connect_s + self._statement_s)
         self._insertion = _INSERT.format(table=spec["table"])
-        names = ("user", "password", "database")
-        self._account = Account(str(spec["host"]), int(spec["port"]), *(str(spec[name]) for name in names))
+        self._account = Account.of(spec)
         self._idle: deque[tuple[float, Connection]] = deque()  # with the moment at which each was asked for
         self._opening, self._opened = 0, -math.inf  # extra attempts on a new connection, and when the last began
         self._busy = 0  # statements under way

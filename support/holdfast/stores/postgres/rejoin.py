@@ -103,7 +103,7 @@ def follows_again(followers: int) -> ComplaintMatcher[RejoinState]:
         if member is None:
             return [f"{seen.former} is not there"]
         found = _divergence(seen, member)
-        if member.label != seen.follower_label:
+        if member.label != seen.follower_label and any(one.label for one in seen.view.members):
             found.append(f"{member.name} has the role {member.label or '(none)'} instead of {seen.follower_label}")
         found += [text for text in whole.complaints(seen.view) if text not in found]
         found += [f"rows of its own are still on {name}: {number}" for name, number in seen.rows.items() if number]
@@ -150,7 +150,9 @@ def has_one_leader(name: str) -> ComplaintMatcher[ClusterView]:
         silent = [member.name for member in view.members if member.follows is None]
         accepting = [member.name for member in view.members if member.follows is False]
         labelled = [member.name for member in view.members if member.label == view.leader_label]
-        found = _besides(name, accepting, "accepts writes") + _besides(name, labelled, "is labelled as leader")
+        found = _besides(name, accepting, "accepts writes")
+        if any(member.label for member in view.members):
+            found += _besides(name, labelled, "is labelled as leader")
         if view.record_leader != name:
             found.append(f"the leader record names {view.record_leader or 'nobody'} instead of {name}")
         if silent and not found:

@@ -3,26 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
-from pydantic import Field, create_model
+from pydantic import Field, create_model, field_validator
 
 from holdfast.base.plugins import Plugins
 from holdfast.profiles.model import Account
 from holdfast.profiles.section import Plugged, Section
 from holdfast.profiles.stores import Rules, StoreSection
-from holdfast.profiles.values import Name, NameOrEmpty
+from holdfast.profiles.tls import ClientTls, switched
+from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKeyOrEmpty
 from holdfast.profiles.workload import Operated
 
 if TYPE_CHECKING:
     from holdfast.stores.postgres.manager import ManagerKind
 
-MANAGERS: Plugins[ManagerKind] = Plugins("holdfast.postgres_managers", "holdfast.stores.postgres.managers.*.kind:KIND")
+MANAGERS: Plugins[ManagerKind] = Plugins(
+    "holdfast.postgres_managers", "holdfast.stores.postgres.managers.*.kind:KIND", "_"
+)
 
 
 class DatabaseAccount(Account):
     """The account of the suite's own: it may read how the members follow each other, and write to a table."""
 
+    secret: Credential
+    """<secret>/<key> of the password, or env:<VARIABLE> of the server's container; "" if it wants none"""
+    user_from: SecretKeyOrEmpty = ""
+    """<secret>/<key> of the user name, in the place of `user`"""
+    database_from: SecretKeyOrEmpty = ""
+    """<secret>/<key> of the database's name, in the place of `database`"""
     table_schema: str = Field("", pattern=r"^([a-z_][a-z0-9_]*)?$")
     """a schema that has the table `ledger` already; empty: the suite makes one in `holdfast`, and removes it again"""
 
@@ -38,6 +47,8 @@ class Backup(Section):
 
 class ManagerSection(Section):
     """What a profile says of a failover manager."""
+
+    hands_over: ClassVar[bool] = True  # whether holdfast can ask it for a switchover
 
     @property
     def roles(self) -> tuple[str, str, str]:
@@ -74,7 +85,7 @@ else:
 
 
 class PostgresSection(_Managed):
-    """A PostgreSQL: `service` leads to the primary."""
+    """A PostgreSQL: the first `service` is the way of applications to the primary, also a pooler's."""
 
     speaks = "sql"
 
@@ -84,10 +95,18 @@ class PostgresSection(_Managed):
     """the Service that leads to the replicas"""
     account: DatabaseAccount
     """the account that the suite uses there"""
+    tls: ClientTls | None = None
+    """demands TLS, with a client certificate if one is named; without it TLS is used where the server offers it"""
     backup: Backup | None = None
     """what makes backups; without it none is promised"""
     tables: dict[str, str] = {}
     """table that must exist -> its parent table, whose rows its own refer to; empty: it has none"""
+
+    _is_a_switch = field_validator("tls", mode="before")(switched)
+
+    @property
+    def way_in(self) -> str:
+        return next(iter(self.services))
 
     @property
     def manager(self) -> str:
@@ -100,8 +119,7 @@ class PostgresSection(_Managed):
 
     @property
     def switchover(self) -> bool:
-        """Every manager can."""
-        return bool(self.manager)
+        return self.failover is not None and self.failover.hands_over
 
     @property
     def operated(self) -> Operated | None:
@@ -123,7 +141,7 @@ class PostgresSection(_Managed):
         if self.failover is None:
             return {}
         label, primary, replica = self.failover.roles
-        return {label: replica if service == self.followers else primary}
+        return {label: replica if service == self.followers else primary} if label else {}
 
     def rbac(self) -> list[Rules]:
         """Its manager's, and reading the CronJob of its backups."""

@@ -11,6 +11,7 @@ from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.stores.postgres.members import STARTED
 
 _OWN = "holdfast"  # the schema that is made
 # Raises an error that names whatever would stream the table. Plug-ins other than pgoutput decode every table.
@@ -30,6 +31,7 @@ END $$
 """
 _PUBLISHED = "HF001"  # the SQLSTATE of that error
 # No unique key: a doubled write must be visible. Address and timeline are those of the member that stores the row.
+# Through a pooler in its own pod every member has the same address, and is known by the moment of its start.
 _MAKE = """
 DROP TABLE IF EXISTS holdfast.ledger;
 CREATE SCHEMA IF NOT EXISTS holdfast;
@@ -39,7 +41,9 @@ CREATE TABLE holdfast.ledger (
     seq bigint NOT NULL,
     payload text NOT NULL,
     checksum text NOT NULL,
-    member text NOT NULL DEFAULT coalesce(host(inet_server_addr()), 'its own socket'),
+    member text NOT NULL DEFAULT CASE
+        WHEN coalesce(inet_server_addr(), '::1') <<= ANY('{{127.0.0.0/24, ::1}}') THEN {started}
+        ELSE host(inet_server_addr()) END,
     timeline text NOT NULL DEFAULT left(pg_walfile_name(pg_current_wal_lsn()), 8),
     at timestamptz NOT NULL DEFAULT clock_timestamp()
 );
@@ -88,7 +92,9 @@ class OwnTable:
         Raises Refusal when the account may not, or when logical replication would take it in; else QuestionFailed.
         """
         # One transaction: the check sees what an event trigger has done with the new table, and undoes it all.
-        statements = self._unpublished if self._schema else f"{_MAKE.format(ledger=ledger)};{self._unpublished}"
+        statements = (
+            self._unpublished if self._schema else f"{_MAKE.format(ledger=ledger, started=STARTED)};{self._unpublished}"
+        )
         try:
             self._sql.ask(self._leader, statements, within=_FORGOTTEN_S)
         except QuestionFailed as error:

@@ -12,6 +12,7 @@ from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.settings import MODE
 
 _MEGABYTE = 1_000_000  # bytes of lag that the promise allows
+_ROLES = {True: "replica", False: "primary", None: "without role"}  # by whether it is in recovery
 _COPYING = ("sync", "quorum")  # values of sync_state for synchronous replicas
 
 
@@ -45,6 +46,7 @@ class ClusterView:
     leader_label: str = "master"
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
     behind: Sequence[str] = ()  # every address behind the Service for writes
+    unanswered: str = ""  # why a pooler or proxy on that way did not tell where it leads
 
     @property
     def leader(self) -> Member | None:
@@ -66,7 +68,7 @@ class ClusterView:
 
     def __str__(self) -> str:
         roles = ", ".join(
-            f"{m.name} {m.label or 'without role'}{' (' + m.error + ')' if m.error else ''}" for m in self.members
+            f"{m.name} {m.label or _ROLES[m.follows]}{' (' + m.error + ')' if m.error else ''}" for m in self.members
         )
         return f"leader record {self.record_leader or 'empty'}, timeline {self.timeline or '?'}; {roles}"
 
@@ -98,15 +100,17 @@ def disputes_in(view: ClusterView) -> list[str]:
     if leader is None and len(view.behind) > 1:
         names = [member.name for member in view.members if member.pod.ip in view.behind and member.follows]
         return [f"the address for writes leads to a replica, too: {', '.join(names) or 'its pod is unknown'}"]
+    if leader is None and view.unanswered:
+        return [view.unanswered]
     if leader is None:
         return [f"no member has the address behind the leader name ({view.record_address or 'none'})"]
     found = []
     if view.record_leader != leader.name:
         found.append(f"the leader record names {view.record_leader or 'nobody'}, its address belongs to {leader.name}")
-    labelled = [member.name for member in view.members if member.label == view.leader_label]
+    labelled = [member.name for member in view.members if member.label and member.label == view.leader_label]
     if len(labelled) > 1:
         found.append(f"{len(labelled)} members are labelled leader: {', '.join(labelled)}")
-    elif labelled != [leader.name]:
+    elif labelled != [leader.name] and any(member.label for member in view.members):  # not every manager labels
         found.append(f"by label {', '.join(labelled) or 'nobody'} leads, by address {leader.name}")
     accepting = [member.name for member in view.members if member.follows is False]
     if accepting != [leader.name]:
@@ -142,7 +146,9 @@ def asynchrony_in(view: ClusterView) -> list[str]:
     """Why no replica is known to have each write before it is confirmed."""
     synchronous = synchronous_in(view.replication)
     if not synchronous:
-        return [f"replicas are asynchronous: no synchronous replica (synchronous_mode is {view.settings.get(MODE)})"]
+        names = view.settings.get("synchronous_standby_names")
+        setting = f"{MODE} is {view.settings.get(MODE)}" if names is None else f"synchronous_standby_names is {names!r}"
+        return [f"replicas are asynchronous: no synchronous replica ({setting})"]
     if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
         named, says = view.sync_follower or "no member", ", ".join(synchronous)
         return [f"the record names {named} as synchronous, the leader {says}"]

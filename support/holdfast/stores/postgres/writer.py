@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from holdfast.clients.sql import place_of
@@ -35,6 +36,7 @@ class DirectProbe:
     port: int = 5432
     connect_s: float = 1.0  # seconds until connected
     statement_s: float = 2.0  # seconds until confirmed
+    tls: Mapping[str, str] | None = field(default=None, repr=False)
 
     def spec(self) -> Spec:
         """The agent's form of it. SCRAM takes milliseconds of CPU, for which other probes must not wait."""
@@ -42,17 +44,17 @@ class DirectProbe:
 
     def asking(self, statement: str) -> Spec:
         """The agent's form of one statement in the same place, under the same account."""
-        where = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database")}
+        where = {name: getattr(self, name) for name in ("host", "port", "user", "password", "database", "tls")}
         return {"kind": "sql", **where, "statement": statement, "within": _LEFT_S}
 
 
 def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: float = _BESIDE_RATE) -> DirectProbe:
     """Writes into the suite's own table, on a new connection each time."""
     database = postgres_of(system)
-    account, password = database.entry.account, system.secret(database.entry.account.secret)
+    account = database.login(database.account)
     address, port = place_of(host, database.entry.port)
-    where = (address, account.user, password, account.database, ledger)
-    return DirectProbe(name, rate, *where, table=database.table, port=port)
+    where = (address, account.user, account.password, account.database, ledger)
+    return DirectProbe(name, rate, *where, table=database.table, port=port, tls=account.tls)
 
 
 def write(system: Installation) -> Traffic:

@@ -54,12 +54,13 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
     template: dict[str, Any] = {"metadata": {"labels": ours}}
     shape = {"replicas": spec.get("instances", 1), "selector": {"matchLabels": ours}, "template": template}
     one = Workload(around, "Cluster", {**body, "spec": shape})
-    risks: list[str] = []
+    risks, server = list[str](), Json()
+    template["spec"] = {"containers": [{"name": "postgres"}]}
     if one.pods:
         template["spec"] = one.pods[0]["spec"]
         server = next(part for part in one.template["containers"] if part["name"] == "postgres")
         risks += one.risks(server, discovery.ENDANGERED)
-    first = (spec.get("bootstrap") or {}).get("initdb") or {}
+    first: Json = next(iter((spec.get("bootstrap") or {}).values()), {})  # initdb, recovery or pg_basebackup
     secret, database = first.get("secret", {}).get("name") or f"{name}-app", first.get("database", "app")
     user = first.get("owner", database)
     account = f"to see how the members replicate it needs GRANT pg_monitor TO {user}"
@@ -72,7 +73,7 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
         "cnpg": {"cluster": name},
         "replicas": one.size,
         "service": body.get("status", {}).get("writeService") or f"{name}-rw",
-        **discovery.read_service(one, _ROLES[0]),
+        **discovery.read_service(one),
         "account": {"secret": f"{secret}/password", "user": user, "database": database},
     }
     live = settings_of(body, one.pods)
@@ -85,7 +86,7 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
         risks.append(f"{cause} (PG-102, PG-103)")
     elif cause := timing.takeover().cause(discovery.TAKEOVER_S):
         risks.append(f"{cause} (PG-103)")
-    return discovery.described(one, "which CloudNativePG fails over", entry, risks, account=account)
+    return discovery.described(one, server, "which CloudNativePG fails over", entry, risks, account=account)
 
 
 def _is_published(around: Namespace, cluster: str, database: str, initdb: Json) -> bool:
@@ -101,6 +102,6 @@ def _is_published(around: Namespace, cluster: str, database: str, initdb: Json) 
 KIND = ManagerKind(
     CloudNativePGSection,
     lambda database, _: CloudNativePG(database),
-    lambda around, _: [(None, _under_cnpg(around, body)) for body in around.all("clusters")],
+    lambda around, _: [_under_cnpg(around, body) for body in around.all("clusters")],
     resources={"clusters": _CLUSTER, PUBLICATIONS: _CLUSTER},
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
 
 # What it does when nothing is set, in seconds.
 _LEASE_S, _RETRY_S = 15, 2
+_WITH_LEASE = (1, 30)  # the first version in which the primary holds a lease
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,11 +64,18 @@ def settings_of(body: Json, pods: Sequence[Json]) -> Mapping[str, Any]:
     checks = [one.get("readinessProbe") for pod in pods for one in pod["spec"]["containers"]]
     times = [one["periodSeconds"] * one["failureThreshold"] + one["timeoutSeconds"] for one in checks if one]
     lease = spec.get("primaryLease") or {}
+    versions = [(pod["metadata"].get("annotations") or {}).get("cnpg.io/operatorVersion", "") for pod in pods]
+    known = [tuple(map(int, found.groups())) for one in versions if (found := re.match(r"v?(\d+)\.(\d+)", one))]
+    leased = bool(lease) or max(known, default=_WITH_LEASE) >= _WITH_LEASE
     return {
-        MODE: bool((spec.get("postgresql") or {}).get("synchronous") or spec.get("minSyncReplicas")),
+        MODE: bool(
+            (spec.get("postgresql") or {}).get("synchronous")
+            or spec.get("maxSyncReplicas")
+            or spec.get("minSyncReplicas")
+        ),
         "pause": disabled == "disabled" or "*" in fenced,
-        "lease": lease.get("leaseDurationSeconds", _LEASE_S),
-        "retry": lease.get("retryPeriodSeconds", _RETRY_S),
+        "lease": lease.get("leaseDurationSeconds", _LEASE_S) if leased else 0,
+        "retry": lease.get("retryPeriodSeconds", _RETRY_S) if leased else 0,
         "checks": max(times, default=0),
         "delay": spec.get("failoverDelay", 0),
     }

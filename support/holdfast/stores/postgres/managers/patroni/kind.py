@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, Workload, is_role
+from holdfast.discovery.workload import Found, Workload, merged
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
 from holdfast.scenario.installation import Clients
@@ -33,39 +35,48 @@ supervisor() {
 }
 """,
 )
-_LEADING = ("master", "primary")  # values of the role label on the primary
+_SIGNS = re.compile(r"patroni|spilo", re.IGNORECASE)
+_LISTENS = re.compile(r"PATRONI_RESTAPI_LISTEN=\S*:(\d+)|restapi:\s*\{?[^}]{0,200}?listen: *\S*:(\d+)")
+_SCOPE = re.compile(r"^(?:PATRONI_)?SCOPE=([\w.-]+)$|^\s*scope: *[\"']?([\w.-]+)", re.MULTILINE)
 
 
-def _under_patroni(one: Workload, server: Json, record: Json) -> Found:
-    scope, usual = str(record["metadata"]["name"]).removesuffix("-config"), PatroniSection.model_fields
-    role = _role(one)
-    told = {"scope": "" if scope == one.name else scope, **role}
-    label, leader = (told.get(key) or usual[key].default for key in ("role_label", "leader"))
+def _under_patroni(one: Workload, server: Json, scope: str, record: Json | None) -> Found:
+    """`record`: None where its DCS is not Kubernetes."""
+    usual, role = PatroniSection.model_fields, _role(one)
+    port = _port(one, server)
+    told = {"scope": "" if scope == one.name else scope, "port": port, **role}
     # With Endpoints as its DCS, Patroni itself fills in the Service of its name, which then has no selector.
-    writes = [
-        service
-        for service in one.around.all("services")
-        if service["metadata"]["name"] == scope and not service["spec"].get("selector")
-    ]
-    writes += [service for service in one.services if service["spec"]["selector"].get(label) == leader]
-    entry = {**discovery.entry_of(one, server, writes or one.balanced), **discovery.read_service(one, label)}
+    own = one.around.index("services").by_name.get(scope)
+    writes = [*([own] if own and not own["spec"].get("selector") else []), *one.services_for("leading")]
+    entry = {**discovery.entry_of(one, server, writes or one.balanced), **discovery.read_service(one)}
     entry["patroni"] = {key: value for key, value in told.items() if value != usual[key].default}
-    risks = [*one.risks(server, discovery.ENDANGERED), *_risks_of(one.size, _config(record))]
+    risks = [*one.risks(server, discovery.ENDANGERED), *(_risks_of(one.size, _config(record)) if record else ())]
     if one.size > 1 and not writes:
-        risks.append(
-            f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too (PG-101)"
-        )
+        risks.append(discovery.to_replicas(entry))
     unseen = [] if role else ["the label of its leader: there is no primary just now, so look again in a minute"]
-    return discovery.described(one, "which Patroni fails over", entry, risks, unseen)
+    if record is None:
+        unseen = ["its failover settings, which are not kept in Kubernetes: `holdfast profile check` asks Patroni"]
+    return discovery.described(one, server, "which Patroni fails over", entry, risks, unseen, ports=[port])
+
+
+def _port(one: Workload, server: Json) -> int:
+    """Of its API: by its settings, or else by the probe that asks it."""
+    if said := _LISTENS.search(one.text(server)):
+        return int(said[1] or said[2])
+    asked = [server.get(kind, {}).get("httpGet", {}) for kind in ("readinessProbe", "livenessProbe")]
+    ports = [its["port"] for its in asked if its.get("path") in ("/readiness", "/liveness")]
+    return one.target({"port": 8008, "targetPort": ports[0]}) if ports else 8008
 
 
 def _record(one: Workload) -> Json | None:
-    """Where Patroni keeps its settings: an object with the labels that it also demands of the members."""
+    """Where Patroni keeps its settings: an object whose label for the scope the members have, too."""
     for body in (*one.around.all("endpoints"), *one.around.all("configmaps")):
         metadata = body["metadata"]
-        known = "initialize" in (metadata.get("annotations") or {}) and metadata["name"].endswith("-config")
-        if known and (metadata.get("labels") or {}).items() <= one.labels.items():
-            return dict(body)
+        if "initialize" in (metadata.get("annotations") or {}) and metadata["name"].endswith("-config"):
+            labels, scope = metadata.get("labels") or {}, metadata["name"].removesuffix("-config")
+            of_scope = {key: value for key, value in labels.items() if value == scope}
+            if labels.items() <= one.labels.items() or of_scope.items() & one.labels.items():
+                return dict(body)
     return None
 
 
@@ -92,18 +103,22 @@ def _role(one: Workload) -> dict[str, str]:
     known += [service["spec"]["selector"] for service in one.services]
     for labels in known:
         for key, value in labels.items():
-            if value in _LEADING and is_role(key):
+            if pattern("any.leading").fullmatch(value) and is_role(key):
                 return {"role_label": key, "leader": value}
     return {}
 
 
-def _discover(_: Namespace, servers: Mapping[Workload, Json]) -> Iterator[tuple[Workload, Found]]:
-    records = {one: record for one in servers if (record := _record(one))}
-    for one, record in records.items():
-        if list(records.values()).count(record) > 1:
-            yield one, Found("", one.name, "a member of a PostgreSQL whose members are workloads of their own", {})
-        else:
-            yield one, _under_patroni(one, servers[one], record)
+def _discover(_: Namespace, servers: Mapping[Workload, Json]) -> Iterator[Found]:
+    """All workloads of one scope are one database."""
+    members: dict[str, list[Workload]] = {}
+    for one, server in servers.items():
+        if record := _record(one):
+            members.setdefault(record["metadata"]["name"].removesuffix("-config"), []).append(one)
+        elif _SIGNS.search(text := one.text(server)):
+            said = _SCOPE.search(text)
+            members.setdefault(said[1] or said[2] if said else one.name, []).append(one)
+    for scope, group in members.items():
+        yield _under_patroni(merged(group), servers[group[0]], scope, _record(group[0]))
 
 
 KIND = ManagerKind(PatroniSection, Patroni, _discover, processes=[SUPERVISOR])

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from holdfast.base.hosts import with_port
 from holdfast.clients.http import Answer
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, NotFound
@@ -23,7 +25,7 @@ if TYPE_CHECKING:
 _ASK_S = 3.0  # seconds; one that is well answers in milliseconds
 _LEADING = ("leader", "master", "primary", "standby_leader")
 _RUNNING = ("running", "streaming", "in archive recovery")
-_PLAIN = "The suite asks Patroni over plain HTTP: serve its REST API without `restapi.certfile`."
+_CERTIFICATE = "Its REST API must answer GET without a client certificate: `restapi.verify_client: optional`."
 
 
 class Patroni:
@@ -33,7 +35,8 @@ class Patroni:
 
     def __init__(self, database: Postgres, entry: PatroniSection) -> None:
         self._database, self._entry, self._system = database, entry, database.system
-        self._access = Access(database, entry.port, "patroni.port", _PLAIN, [database.entry.port])
+        self._access = Access(database, entry.port, "patroni.port", _CERTIFICATE, [database.entry.port])
+        self._scheme = ""  # of its API, once that has answered
 
     def leader(self, address: Json) -> str:
         """Often its record is on that very object, so that both change at the same moment."""
@@ -52,9 +55,7 @@ class Patroni:
         foreign = answer.status < 500 and not (isinstance(answer.body, dict) and "members" in answer.body)
         if answer.status and foreign and not self._access.proven:  # a 5xx is Patroni's own trouble
             seen = f"{pod.name} answers GET /cluster on port {self._entry.port} with {answer.status} and no members"
-            remedy = (
-                f"Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`). {_PLAIN}"
-            )
+            remedy = "Name the port of Patroni's REST API, which wants no sign-in for GET (key `patroni.port`)."
             raise access_denied(self._database.name, seen, remedy)
         members = (answer.body or {}).get("members", []) if isinstance(answer.body, dict) else []
         return [str(one["name"]) for one in members if one.get("role") in _LEADING], answer.error
@@ -79,7 +80,18 @@ class Patroni:
 
     def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
         kind = PatroniSwitchover if awaited else PatroniSwitchoverRequest
-        return kind(self._database.place(leader), leader.name, candidate, self._entry.port)
+
+        def leads() -> str:
+            return next(iter(self.named_by(leader, _ASK_S)[0] or ()), "")
+
+        leads()  # which finds out the scheme
+        place, scheme = self._database.place(leader), self._scheme or "http"
+        return kind(place, leader.name, candidate, self._entry.port, scheme=scheme, leads=leads)
+
+    def drops_slot(self, name: str) -> bool:
+        """It drops the slot of a member that has left its DCS, unless the slot is permanent."""
+        members = {re.sub(r"[-.]", "_", pod.name) for pod in self._database.pods()}
+        return name in members and name not in (self.settings().get("slots") or {})
 
     def _noted(self, which: str, key: str) -> str:
         """What it has noted in the cluster: on Endpoints or on ConfigMaps; empty when it does so elsewhere."""
@@ -104,6 +116,12 @@ class Patroni:
         return [str(one["name"]) for one in self._told("/cluster").get("members", []) if one.get("role") in roles]
 
     def _ask(self, pod: Pod, path: str, within: float) -> Answer:
-        url = f"http://{pod.ip}:{self._entry.port}{path}"
-        came = self._system.observer.ask_http(url, within=within)
+        """A server that speaks TLS takes the connection, and cuts it or answers 400."""
+        for scheme in [self._scheme] if self._scheme else ("http", "https"):
+            url = f"{scheme}://{with_port(pod.ip, self._entry.port)}{path}"
+            came = self._system.observer.ask_http(url, within=within)
+            if came.status not in (0, 400):
+                self._scheme = scheme
+            if self._scheme or came.error.startswith("not connected") or came.error.endswith("time is over"):
+                break
         return Answer("GET", path, came.status or 0, came.text, came.headers or {}, came.duration, came.error or "")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from hamcrest import equal_to, not_
@@ -14,12 +15,20 @@ from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 
 _COMMAND_S = 30.0  # seconds; Patroni answers a handover when it is done
-# The password is in the container's environment and stays there.
-_SWITCHOVER = (
-    'curl --silent --show-error --fail-with-body --user "$PATRONI_RESTAPI_USERNAME:$PATRONI_RESTAPI_PASSWORD" '
-    '--request POST --data "$1" http://localhost:{port}/switchover'
-)
-_LEADER = "curl --silent --max-time 3 http://localhost:{port}/cluster"
+# The credentials stay in the container. Where curl has none or is missing, patronictl knows them.
+_SWITCHOVER = """
+said=$(curl --silent --show-error --fail-with-body --insecure --request POST --data "$1" \
+    --user "$PATRONI_RESTAPI_USERNAME:$PATRONI_RESTAPI_PASSWORD" {scheme}://localhost:{port}/switchover 2>&1)
+code=$?
+case "$code $said" in
+    "22 "*"error: 40"[13]*) ;;
+    "0 "*|"22 "*) echo "$said"; exit $code ;;
+esac
+command -v patronictl >/dev/null || {{ echo "$said, and there is no patronictl"; exit 1; }}
+said=$(patronictl switchover --force ${{2:+--candidate "$2"}} 2>&1) || {{ echo "$said"; exit 1; }}
+case "$said" in *"Switchover failed"*) echo "$said"; exit 22 ;; esac
+"""
+_LEADER = "curl --silent --insecure --max-time 3 {scheme}://localhost:{port}/cluster"
 _HTTP_ERROR = 22  # how curl ends when the answer is a refusal
 
 
@@ -35,6 +44,8 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     leader: str
     candidate: str = ""
     port: int = 8008  # of the supervisor's API
+    scheme: str = field(default="http", kw_only=True)
+    leads: Callable[[], str] | None = field(default=None, kw_only=True)  # names the primary; None: curl in `place` does
     kind: str = field(default="database-switchover", init=False)
     why: str = field(default="every member may lead", init=False)
 
@@ -50,7 +61,13 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
 
     def inject(self, cluster: Cluster) -> None:
         wish = {"leader": self.leader} | ({"candidate": self.candidate} if self.candidate else {})
-        _sh(cluster, self.place, _SWITCHOVER.format(port=self.port), json.dumps(wish))
+        _sh(
+            cluster,
+            self.place,
+            _SWITCHOVER.format(scheme=self.scheme, port=self.port),
+            json.dumps(wish),
+            self.candidate,
+        )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Another member is primary."""
@@ -63,7 +80,11 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
         return f"{found} leads instead of {self.leader}"
 
     def _leader(self, cluster: Cluster) -> str:
-        members = json.loads(_sh(cluster, self.place, _LEADER.format(port=self.port), "")).get("members", [])
+        if self.leads:
+            return self.leads()
+        members = json.loads(_sh(cluster, self.place, _LEADER.format(scheme=self.scheme, port=self.port))).get(
+            "members", []
+        )
         return next((str(one["name"]) for one in members if one.get("role") in ("leader", "master")), "")
 
 
@@ -86,12 +107,11 @@ class PatroniSwitchoverRequest(PatroniSwitchover):
         return f"the supervisor of {self.leader} was asked: {self.answer}"
 
 
-def _sh(cluster: Cluster, place: Place, script: str, argument: str) -> str:
-    command = ["sh", "-c", script, "sh", argument]
+def _sh(cluster: Cluster, place: Place, script: str, *arguments: str) -> str:
+    command = ["sh", "-c", script, "sh", *arguments]
     answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
     told = f"{place}: {' '.join((answer.stderr + answer.stdout).split())}"
-    # A 401 is no refusal of the switchover: nothing was decided.
-    if answer.code == _HTTP_ERROR and "error: 401" not in answer.stderr:
+    if answer.code == _HTTP_ERROR:  # not for a 401, by which nothing was decided
         raise _Refused(told)
     if answer.code:
         raise FaultFailed(told)

@@ -1,0 +1,36 @@
+@needs.postgres.no_failover
+Feature: A database that nothing takes over from
+
+  Many a database runs alone, or has copies that only serve readers. When it
+  crashes, nobody can save anything until it has started again. That must happen
+  by itself and soon, and everything that it had confirmed must still be there.
+
+  Rule: After a crash the database soon comes back with everything that it has confirmed
+
+    @PG-111 @critical
+    Scenario: No confirmed data would be lost in a crash of the database
+      Where this is red, the database is not stopped on purpose: that could cost data.
+
+      When the leader of the database is looked up
+      Then its loss would cost no confirmed data
+
+    @PG-111 @critical @disruptive
+    Scenario Outline: The database is back soon, with all its data, after it <loss>
+      Given data is being saved in the database all the time
+      When the leading database <loss>
+      Then the database accepts new data again within 60 seconds
+      And the database is complete again within 120 seconds
+      And the data that the database has confirmed is still there
+
+      Examples: Ways to lose it
+        | loss                      |
+        | crashes                   |
+        | is killed without warning |
+
+  Rule: Its copies follow it
+
+    @PG-101 @needs.postgres.copies_only
+    Scenario: Every copy follows the one database that accepts changes
+      When the leader of the database is looked up
+      Then there is exactly one leader
+      And all others copy it

@@ -1,0 +1,85 @@
+"""A PostgreSQL that is known by SQL alone: under a manager that holdfast cannot ask, or under none."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from holdfast.base.waiting import Unknown
+from holdfast.clients.sql import QuestionFailed
+from holdfast.faults.base import Fault
+from holdfast.kube import Json
+from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres.settings import MODE, FailoverSettings, Figure
+
+if TYPE_CHECKING:
+    from holdfast.scenario.installation import Clients
+    from holdfast.stores.postgres.cluster import Postgres
+
+_STANDBYS = "SELECT current_setting('synchronous_standby_names') AS names"
+_ASK_S = 3.0
+
+
+@dataclass(frozen=True, slots=True)
+class UnknownTiming(FailoverSettings):
+    """No setting that SQL shows says how long a failover takes."""
+
+    def takeover(self) -> RecoveryBudget:
+        return NOT_DERIVED
+
+    restart = lost_node = takeover
+
+    def blame(self, limit: float) -> list[str]:
+        del limit
+        return []
+
+    def lines(self) -> list[Figure]:
+        return [("synchronous replication", "on" if self.synchronous_mode else "off")]
+
+
+class BySql:
+    """See Manager. The members themselves say which is the primary, and the way in where writes go."""
+
+    repoints_replicas = True
+    keeps_record = False
+
+    def __init__(self, database: Postgres) -> None:
+        self._database = database
+
+    def leader(self, address: Json) -> str:
+        del address
+        return ""
+
+    def synchronous(self) -> str | None:
+        return None
+
+    def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
+        del pod, within
+        return None, ""
+
+    def stopped(self) -> Collection[str]:
+        return ()
+
+    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
+        """There is no API."""
+
+    def settings(self) -> Mapping[str, Any]:
+        """The primary's."""
+        database = self._database
+        try:
+            names = database.sql.value(database.leading_pod().ip, _STANDBYS, within=_ASK_S)
+        except (QuestionFailed, Unknown):
+            return {}
+        return {MODE: bool(names), "synchronous_standby_names": names}
+
+    def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
+        return UnknownTiming(0, 0, clients.deadline, clients.pool_wait, bool(settings.get(MODE)))
+
+    def history(self) -> list[list[Any]]:
+        return []
+
+    def handover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+        del leader, candidate, awaited
+        raise Unknown(f"holdfast cannot ask the {self._database.name} for a switchover")

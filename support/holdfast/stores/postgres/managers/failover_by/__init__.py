@@ -1,0 +1,1 @@
+"""Any other manager of a PostgreSQL, known by SQL alone."""
