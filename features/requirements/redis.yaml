@@ -1,14 +1,14 @@
-# Any Redis, or what has come out of it, that Sentinels watch: catalogue of promises. Nothing but a profile is needed; the
-# writers are the suite's own, under keys of their own.
+# Any Redis, or what has come out of it: catalogue of promises. Nothing but a profile is needed; the writers are the suite's
+# own, under keys of their own. In Cluster mode those lie in one shard, which is the one that is hit.
 # Words used here
 #   leader    the server that takes writes, which Redis itself calls master; copy: one that follows it
 #   watcher   a Sentinel, which makes another server the leader
 #   evidence  what independent observation proves the promise
 #   limit     the usual one; a profile may change it (`limits`), with a reason, and the report says so
-#   harm      none | disruptive (undone afterwards, runs alone)
+#   harm      as in postgres.yaml
 #   judged_by, formerly  as in postgres.yaml
 # After a crash a server without append-only file comes back empty or with its last snapshot, and its copies follow. Then
-# RD-102 to RD-106 stop nothing unless the profile allows the loss of data (`allow`).
+# the scenarios stop nothing unless the profile allows the loss of data (`allow`).
 
 requirements:
 
@@ -34,8 +34,8 @@ requirements:
   title: Data can be saved again within 30 seconds after the leader is killed.
   priority: P0
   evidence: >-
-    writers inside the cluster that ask a watcher for the leader before each write, as programs do; the limit holds for
-    writes that a copy has, and the report says how long no write at all was accepted
+    writers inside the cluster that find the leader before each write as programs do; the limit holds for accepted
+    writes, and the report says how many of them no copy had
   limit: 30 s, seen by the writers as a lower and an upper bound; what the settings allow stands beside it
   harm: disruptive
   judged_by: [accepts new data again]
@@ -85,4 +85,20 @@ requirements:
   priority: P1
   evidence: as RD-103, while one watcher is away
   limit: 30 s
+  harm: disruptive
+- id: RD-109
+  capability: Failover
+  title: After all servers and watchers were lost at once there is one leader again, with the data.
+  priority: P0
+  evidence: SIGKILL to all of them together; then as RD-101 and RD-104
+  limit: 120 s
+  harm: destructive
+
+# ------------------------------------------------------------------ Without failover
+- id: RD-108
+  capability: Without failover
+  title: A cache without failover answers again within 30 seconds after a crash, and has all that it confirmed.
+  priority: P0
+  evidence: an append-only file on a volume; SIGKILL to the only server, or to the leader; writers as RD-102
+  limit: 30 s; none lost, or without `appendfsync always` those of the last 2 s, which the report then says
   harm: disruptive

@@ -1,1 +1,1 @@
-"""Redis and its forks under Sentinel."""
+"""Redis and its forks: alone, with replicas, under Sentinel or an operator, or in Cluster mode."""

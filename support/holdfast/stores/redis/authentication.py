@@ -7,8 +7,8 @@ import re
 from holdfast.observer.observer import RespError
 from holdfast.stores.access import access_denied
 
-PLAIN = "The suite speaks no TLS to Redis: open a plain port beside `tls-port`, and name it in the profile."
-_USER = "The suite signs in as the ACL user `default`, which must be on."
+PLAIN = "If it speaks TLS, say so: `{keys}tls: true`, or with `certificate` and `key` if it wants a client's."
+_USER = "If the ACL user `default` is off, name another (key `{keys}user`)."
 # What the server answers -> what that means, and the remedy. The first that fits counts.
 _REFUSALS = {
     r"NOAUTH": ("wants a password", "Name the Secret that has it, as <secret>/<key> (key `{keys}password`). " + _USER),
@@ -20,25 +20,26 @@ _REFUSALS = {
         "wants no password",
         "Remove the key `{keys}password` from the profile.",
     ),
-    r"NOPERM": ("forbids a command", "Allow the command that it names: ACL SETUSER default +<command>"),
+    r"NOPERM.*\bkeys?\b": ("forbids the suite's keys", "Name a prefix that {user} may use (key `key_prefix`)."),
+    r"NOPERM": ("forbids a command", "Allow the command that it names: ACL SETUSER {user} +<command>"),
     r"DENIED": ("is in protected mode", "Set `requirepass`, and name its Secret (key `{keys}password`)."),
     r"ERR No such master": (
         "monitors no master of this name",
         "Put in the name that SENTINEL MASTERS shows (key `sentinel.master`).",
     ),
     r"ERR unknown command .(?i:sentinel)": ("is no Sentinel", "Name the port of the Sentinels (key `sentinel.port`)."),
-    r"ERR [Uu]nknown (sentinel )?(sub)?command": (
-        "does not know a command",
-        "Take back its `rename-command`; Sentinels must be of Redis 6.2 or later.",
-    ),
+    r"ERR This instance has cluster support disabled": ("is not in Cluster mode", "Remove the key `cluster`."),
+    r"ERR [Uu]nknown (sentinel )?(sub)?command": ("does not know a command", "Take back its `rename-command`."),
 }
 
 
-def demand(name: str, who: str, keys: str, error: RespError, *, proven: bool) -> None:
+def demand(name: str, who: str, keys: str, error: RespError, *, proven: bool, user: str = "") -> None:
     """AccessDenied: if an error says that the suite may not ask. `keys`: what stands before its keys in the profile.
 
     `proven`: all have let it in before, so that a server which refuses now has come back with other settings.
     """
     for words, (meaning, remedy) in _REFUSALS.items():
         if not proven and re.match(words, str(error)):
-            raise access_denied(name, f"{who} {meaning} ({error})", remedy.format(keys=keys)) from error
+            raise access_denied(
+                name, f"{who} {meaning} ({error})", remedy.format(keys=keys, user=user or "default")
+            ) from error

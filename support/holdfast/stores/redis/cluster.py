@@ -1,11 +1,14 @@
-"""Queries the servers and Sentinels of a Redis for its master and replicas."""
+"""Queries a Redis for its master and replicas: its servers, and its Sentinels or its way in."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import contextlib
+import re
+from collections.abc import Sequence
 from functools import cached_property
 from typing import Any, cast
 
+from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, Final
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
@@ -16,12 +19,15 @@ from holdfast.observer import recovery_budget
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod, Workload
+from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.access import Access
-from holdfast.stores.redis import authentication
+from holdfast.stores.access import access_denied
+from holdfast.stores.redis import shards
+from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
+from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
 from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.sentinels import Sentinels as Sentinels
 from holdfast.stores.redis.view import (
     CacheView,
     SentinelView,
@@ -33,62 +39,27 @@ from holdfast.stores.redis.view import (
     names_pod,
 )
 from holdfast.stores.store import Leadership, Store
+from holdfast.stores.way_in import WayIn
 
-SERVER = Processes("cache", """cache() { tree "$(root '(redis|valkey|keydb)-server')"; }""")
-_ASK_S = 3.0  # a server that is well answers in milliseconds; a paused one must not hold up the view of the others
+SERVER = Processes(
+    "cache",
+    """cache() { first=$(listener); tree "${first:-$(root '(redis|valkey|keydb)-server|dragonfly')}"; }""",
+)
+_REPLICA = re.compile(r"slave\d+")
 _ALL_KEYS = 1_000_000  # far above what 32 MB can hold
 _HELD_S = 1.0  # a paused server does not answer at all, any other within milliseconds
 _UNWRITTEN = "cannot write its append-only file"  # the only risk that is no setting
 
 
-class _Answering(Workload):
-    """A workload that speaks RESP."""
-
-    keys = ""  # what stands before its keys in the profile
-
-    def silence(self, ip: str, within: float, port: int = 0) -> str:
-        where = (ip, port or self.entry.port)
-        try:
-            asked = self.system.observer.ask_redis(*where, self.password, [["PING"]], within=within)
-        except (ObserverError, RespError) as error:
-            return self.why_silent(ip, ip, error)
-        return "" if str(asked[0]).upper() in ("PONG", "TRUE") else f"answers {asked[0]!r}"
-
-    def why_silent(self, who: str, ip: str, error: ObserverError | RespError) -> str:
-        """A server's failure in words. AccessDenied: if it refuses the suite, and an error of the observer itself."""
-        if isinstance(error, RespError):
-            authentication.demand(self.name, who, self.keys, error, proven=self.access.proven)
-        elif not str(error).startswith(f"{ip}: "):
-            raise error
-        return f"does not answer: {error}"
-
-    @cached_property
-    def access(self) -> Access:
-        """Whether its pods let the suite in."""
-        return Access(self, self.entry.port, f"{self.keys}port", authentication.PLAIN)
-
-    @cached_property
-    def password(self) -> str:
-        """What opens it; empty when it wants none."""
-        return self.system.secret(self.entry.password) if isinstance(self.entry, RedisSection | SentinelSection) else ""
-
-
-class Sentinels(_Answering):
-    """The Sentinels of a Redis, which itself checks that they agree."""
-
-    keys = "sentinel."
-
-    def data_folders(self, pod: Pod) -> list[str]:
-        """The folder of the configuration file, which a Sentinel rewrites."""
-        info = self.system.observer.ask_redis(pod.ip, self.entry.port, self.password, [["INFO", "server"]])
-        file = facts_of(info[0]).get("config_file", "").strip()
-        return [file.rpartition("/")[0]] if file else []
-
-
-class Redis(_Answering, Store):
+class Redis(Answering, Store):
     """One Redis of the profile."""
 
     entry: RedisSection
+
+    def __init__(self, system: Installation, name: str) -> None:
+        super().__init__(system, name)
+        self._way = WayIn(self, self.entry.way_in)
+        self._shard = frozenset[str]()  # in Cluster mode: the pods that have the suite's keys, as last seen
 
     @classmethod
     def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
@@ -109,42 +80,85 @@ class Redis(_Answering, Store):
         names = [name for name, entry in self.system.profile.entries.items() if entry is self.sentinel]
         return self.system.the(Sentinels, names[0])
 
+    @property
+    def way_host(self) -> str:
+        """The name of its way in, as the observer resolves it."""
+        return f"{self.entry.way_in}.{self.system.namespace}"
+
+    def key(self, name: str) -> str:
+        """One of the suite's own."""
+        return f"{self.entry.key_prefix}{shards.TAG if self.entry.cluster else ''}{name}"
+
     def view(self) -> CacheView:
         """Queries all servers and Sentinels. Raises AccessDenied if they keep holdfast out."""
         servers = [self._server(pod) for pod in self.pods() if not pod.leaving]
+        if self.entry.sentinel:
+            return self._watched(servers)
+        self.access.judge([one.pod for one in servers], _errors(servers))
+        if self.entry.cluster:
+            view = shards.view_of(servers, self._shard, fails_over=bool(self.entry.failover))
+            self._shard = self._shard if view.gaps and self._shard else frozenset(one.pod.name for one in view.servers)
+            return view
+        if not self.entry.way_in:
+            return CacheView(servers, [], 0, next((one.pod.name for one in servers if one.role == "master"), ""))
+        return CacheView(servers, [], 0, *self.reached(servers))
+
+    def _watched(self, servers: Sequence[Server]) -> CacheView:
         if sum(one.role == "master" for one in servers) > 1:  # breaks the promise, even if others are unreachable
-            return CacheView(servers, self._watchers(), self.sentinel.quorum)
+            return CacheView(servers, self.sentinels.views(), self.sentinel.quorum)
         watchers = self.watchers()
         missed = [
             one.pod.name for one in servers if any(w.misses_master and names_pod(w.master, one.pod) for w in watchers)
         ]
         # If no server answers and the Sentinels cannot reach the master either, it is down, not firewalled.
-        down = [one.pod.name for one in servers] if missed and all(one.error for one in servers) else missed
+        lost = any(one.misses_master for one in watchers) and (not missed or all(one.error for one in servers))
+        down = [one.pod.name for one in servers] if lost else missed
         self.access.judge([one.pod for one in servers], _errors(servers), down=down)
         return CacheView(servers, watchers, self.sentinel.quorum)
 
+    def reached(self, servers: Sequence[Server]) -> tuple[str, list[str]]:
+        """The server to which the way in leads, and what is wrong with that way."""
+        behind, way = self._way.look(), self.entry.way_in
+        if not behind.proxied:
+            there = [one for one in servers if one.pod.ip in behind.addresses]
+            if there[1:]:
+                names = ", ".join(one.pod.name for one in there if one.role != "master")
+                return "", [f"the Service {way} also leads to {names}; name the master's (key `writes_to`)"]
+            return "".join(one.pod.name for one in there), []
+        try:
+            process = self.process_at(self.way_host, self.entry.way_port)
+        except (ObserverError, RespError) as error:
+            self._way.demand_access(behind, str(error))
+            return "", [f"no server answers through {way}: {error}"]
+        self._way.proven = True
+        return next((one.pod.name for one in servers if one.process == process), ""), []
+
     def watchers(self) -> list[SentinelView]:
         """Queries each Sentinel. Raises AccessDenied if they keep holdfast out."""
-        watchers = self._watchers()
+        watchers = self.sentinels.views()
         self.sentinels.access.judge([one.pod for one in watchers], _errors(watchers))
         return watchers
 
     def ask_server(
-        self, pod: Pod, *commands: Sequence[str], within: float = _ASK_S, node: str | None = None
+        self, pod: Pod, *commands: Sequence[str], within: float = ASK_S, node: str | None = None
     ) -> list[Any]:
         """Commands to one server on one connection. ObserverError: no answer; RespError: refused."""
-        words = [list(command) for command in commands]
-        return self.system.observer.ask_redis(pod.ip, self.entry.port, self.password, words, within=within, node=node)
+        first = [["READONLY"]] if self.entry.cluster else []  # or a replica would send readers to its master
+        return self.ask(pod.ip, *first, *commands, within=within, node=node)[len(first) :]
 
     def ask_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
         """Commands to one Sentinel on one connection. ObserverError: no answer; RespError: refused."""
-        words, password = [list(command) for command in commands], self.sentinels.password
-        return self.system.observer.ask_redis(pod.ip, self.sentinel.port, password, words, within=_ASK_S)
+        return self.sentinels.ask(pod.ip, *commands)
 
-    def process_at(self, host: str) -> str:
+    def setting(self, pod: Pod, name: str) -> str | None:
+        """By CONFIG GET; None where that is renamed or forbidden, or does not know it."""
+        with contextlib.suppress(RespError):
+            return pairs_of(self.ask_server(pod, ["CONFIG", "GET", name])[0]).get(name)
+        return None
+
+    def process_at(self, host: str, port: int = 0) -> str:
         """The identity of the server process behind an address or a name, asked inside the cluster."""
-        info = self.system.observer.ask_redis(host, self.entry.port, self.password, [["INFO", "server"]], within=_ASK_S)
-        return facts_of(info[0]).get("run_id", "")
+        return facts_of(self.ask(host, ["INFO", "server"], port=port)[0]).get("run_id", "")
 
     def keys_of(self, pod: Pod, pattern: str) -> list[str]:
         """Keys of one server that match a pattern. Raises Unknown when one scan does not reach the end."""
@@ -153,20 +167,35 @@ class Redis(_Answering, Store):
             raise Unknown(f"{pod.name} has more than {_ALL_KEYS} keys")
         return [str(key) for key in keys]
 
+    @property
+    def holding(self) -> int:
+        return len(self._shard or self.view().servers) if self.entry.cluster else self.entry.least
+
+    def holders(self) -> list[Pod]:
+        return [one.pod for one in self.view().servers] if self.entry.cluster else super().holders()
+
+    def followers(self) -> list[Pod]:
+        holders = {pod.uid for pod in self.holders()}
+        return [pod for pod in super().followers() if pod.uid in holders]
+
     def whole(self) -> ComplaintMatcher[CacheView]:
         """Matches when one master has all its replicas, and all Sentinels say so."""
-        return agrees_on_one_master(self.entry.least - 1, self.sentinel.least)
+        return agrees_on_one_master(self.entry.least - 1, self._watching)
+
+    @property
+    def _watching(self) -> int:
+        return self.entry.sentinel.least if self.entry.sentinel else 0
 
     def unsettled(self, deadline: Deadline) -> list[str]:
         """A replica or a Sentinel is missing, or a Sentinel does not know them all."""
         del deadline  # each query has its own timeout
-        return list(self.whole().complaints(self.view())) if self.entry.sentinel else []
+        return list(self.whole().complaints(self.view())) if self.is_watched else []
 
     def leadership(self, deadline: Deadline) -> Leadership:
         """It is also a gap when the Sentinels do not know each other and every replica."""
         del deadline  # each query has its own timeout
         view = self.view()
-        gaps = gaps_in(view, self.entry.least - 1, self.sentinel.least)
+        gaps = gaps_in(view, self.entry.least - 1, self._watching)
         return Leadership(
             str(view), disputes_in(view), len(view.servers) - 1, gaps, view.master.pod if view.master else None
         )
@@ -177,7 +206,7 @@ class Redis(_Answering, Store):
         if not (pods := self.ready_pods()):
             raise Unknown(f"no server of {self.name} is ready to tell its settings")
         found = []
-        for pod in pods:
+        for pod in [self.leading_pod()] if self.entry.copies_only and not self.entry.cluster else pods:
             try:
                 risk = self._risk(pod)
                 found += [(str if risk == _UNWRITTEN else Final)(f"{pod.name} {risk}")] if risk else []
@@ -193,23 +222,24 @@ class Redis(_Answering, Store):
             if mounts_only_ephemeral(body, self.entry.container):
                 return "has its append-only file on no persistent volume: a new pod comes back empty"
             return "" if facts.get("aof_last_write_status", "ok") == "ok" else _UNWRITTEN
-        try:
-            save = _pairs(self.ask_server(pod, ["CONFIG", "GET", "save"])[0]).get("save")
-        except RespError:  # CONFIG is renamed or forbidden, and would only choose the words
+        if (save := self.setting(pod, "save")) is None:
             return "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
         if save:
             return f"has snapshots only (save {save}, appendonly no): a crash loses every write since the last one"
         return "keeps nothing on disk, neither an append-only file nor snapshots"
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """Falls back to CLIENT PAUSE where no signal can stop the servers."""
-        if not any(unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods):
+        """Falls back to CLIENT PAUSE where no signal can stop the servers; but that leaves the cluster bus alive."""
+        found = (unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods)
+        if not (why := next(filter(None, found), "")):
             return super().frozen(pods, seconds)
+        if self.entry.cluster:
+            raise Skipped(why)
         return ClientsPaused([self.place(pod) for pod in pods], seconds, self._tell)
 
     def _tell(self, name: str, words: Sequence[str]) -> None:
         pod = next(one for one in self.pods() if one.name == name)
-        self.ask_server(pod, words, within=_HELD_S)
+        self.ask(pod.ip, words, within=_HELD_S)
 
     def never_settles(self) -> bool:
         """Its Sentinels cannot reach their quorum."""
@@ -219,63 +249,41 @@ class Redis(_Answering, Store):
         world.eventually(lambda _: self.view(), self.whole(), within, "The cache is not whole again")
 
     def data_folders(self, pod: Pod) -> list[str]:
-        return list(filter(None, [_pairs(self.ask_server(pod, ["CONFIG", "GET", "dir"])[0]).get("dir", "")]))
+        return list(filter(None, [self.setting(pod, "dir")]))
 
     def takeover(self) -> recovery_budget.RecoveryBudget:
-        """The Sentinels replace a silent master. Names that are cached for up to 5 s are within the discovery."""
+        """The Sentinels or the other masters replace a silent one. Names cached for up to 5 s are in the discovery."""
+        if self.entry.sentinel:
+            waits = [("down-after", self.down_after()), ("ping", 1), ("start spread and election", 2)]
+        elif self.entry.cluster and (timeout := self.setting(self.leading_pod(), "cluster-node-timeout")):
+            seconds = float(timeout) / 1000  # it is in milliseconds
+            waits = [("cluster-node-timeout", seconds), ("ping and gossip", seconds / 2), ("election", 2)]
+        else:
+            return recovery_budget.NOT_DERIVED
         names = self.system.profile.cluster.times.dns_ttl_s
-        waits = [("down-after", self.down_after()), ("ping", 1), ("start spread and election", 2)]
         cached = [("name-service caching", names)] if names > 5 else []
         return recovery_budget.budget("cache takeover", *waits, ("client's discovery", 2), *cached)
 
     def down_after(self) -> float:
         """One Sentinel's live down-after-milliseconds, in seconds."""
-        pods = self.sentinels.ready_pods()
-        if not pods:
-            raise Unknown("no Sentinel is ready to tell its settings")
-        facts = _pairs(self.ask_sentinel(pods[0], ["SENTINEL", "MASTER", self.sentinel.master])[0])
-        return float(facts["down-after-milliseconds"]) / 1000  # the setting is in milliseconds
+        return self.sentinels.down_after()
 
     def _server(self, pod: Pod) -> Server:
+        more = [["CLUSTER", "INFO"], ["CLUSTER", "NODES"]] if self.entry.cluster else []
         try:
-            facts = facts_of(self.ask_server(pod, ["INFO", "replication"])[0])
+            told = self.ask(pod.ip, ["INFO"], *more)
         except (ObserverError, RespError) as error:
             return Server(pod, "", (), "", self.why_silent(pod.name, pod.ip, error))
-        followers = [value for key, value in facts.items() if key.startswith("slave") and key[5:].isdigit()]
-        return Server(pod, facts.get("role", ""), followers, facts.get("master_link_status", ""))
-
-    def _watchers(self) -> list[SentinelView]:
-        return [self._watcher(pod) for pod in self.sentinels.pods() if not pod.leaving]
-
-    def _watcher(self, pod: Pod) -> SentinelView:
-        name = self.sentinel.master
-        asked = (["SENTINEL", "MASTER", name], ["INFO", "sentinel"], ["SENTINEL", "CONFIG", "GET", "resolve-hostnames"])
-        try:
-            master, info, resolve = self.ask_sentinel(pod, *asked)
-            quorum_ok = self._quorum_ok(pod)
-        except (ObserverError, RespError) as error:
-            return SentinelView(pod, "", 0, 0, 0, False, False, "", self.sentinels.why_silent(pod.name, pod.ip, error))
-        facts, own, names = _pairs(master), facts_of(info), _pairs(resolve)
-        return SentinelView(
-            pod=pod,
-            master=facts.get("ip", ""),
-            followers=int(facts.get("num-slaves", 0)),
-            others=int(facts.get("num-other-sentinels", 0)),
-            quorum=int(facts.get("quorum", 0)),
-            quorum_ok=quorum_ok,
-            tilted=own.get("sentinel_tilt", "0") != "0",
-            resolves_names=names.get("resolve-hostnames", ""),
-            reconfiguring=facts.get("failover-state") == "reconf_slaves",
-            misses_master=not {"s_down", "disconnected"}.isdisjoint(facts.get("flags", "").split(",")),
-        )
-
-    def _quorum_ok(self, pod: Pod) -> bool:
-        try:
-            return str(self.ask_sentinel(pod, ["SENTINEL", "CKQUORUM", self.sentinel.master])[0]).startswith("OK")
-        except RespError as error:
-            if error.code == "NOPERM":
-                raise
-            return False  # CKQUORUM answers with an error when there is no quorum
+        facts = facts_of(told[0])
+        if facts.get("cluster_enabled") == "1" and not more:
+            raise access_denied(self.name, f"{pod.name} is in Cluster mode", "Say so in the profile: `cluster: true`.")
+        # Dragonfly has words of its own.
+        role, online = facts.get("role", "").replace("replica", "slave"), "state=online"
+        followers = [
+            text.replace("state=stable_sync", online) for key, text in facts.items() if _REPLICA.fullmatch(key)
+        ]
+        cluster = (facts_of(told[1]).get("cluster_state", ""), str(told[2])) if more else ()
+        return Server(pod, role, followers, facts.get("master_link_status", ""), "", facts.get("run_id", ""), *cluster)
 
 
 def _errors(asked: Sequence[Server | SentinelView]) -> dict[str, str]:
@@ -285,21 +293,3 @@ def _errors(asked: Sequence[Server | SentinelView]) -> dict[str, str]:
 def redis_of(system: Installation) -> Redis:
     """The cache of a scenario whose sentences are Redis's own."""
     return cast(Redis, system.cache)
-
-
-def facts_of(info: Any) -> dict[str, str]:
-    """INFO as a table, whether it comes as text or was read already."""
-    if isinstance(info, Mapping):
-        return {str(key): _flat(value) for key, value in info.items()}
-    return dict(line.split(":", 1) for line in str(info).splitlines() if ":" in line)
-
-
-def _flat(value: Any) -> str:
-    return ",".join(f"{key}={entry}" for key, entry in value.items()) if isinstance(value, Mapping) else str(value)
-
-
-def _pairs(answer: Any) -> dict[str, str]:
-    if isinstance(answer, Mapping):
-        return {str(key): str(value) for key, value in answer.items()}
-    words = [str(word) for word in answer]
-    return dict(zip(words[::2], words[1::2], strict=False))

@@ -1,141 +1,160 @@
-"""Redis in a namespace, and the Sentinels that watch it."""
+"""Redis in a namespace: its servers, and whatever fails them over."""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
-from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, port_of
+from holdfast.discovery.hints import hint, named_in, pattern
+from holdfast.discovery.namespace import Namespace
+from holdfast.discovery.proxies import Proxy, by_store, proxy_of
+from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged, nearest, port_of
 from holdfast.kube import Json
+from holdfast.stores.redis.configuration import Configuration
 from holdfast.stores.redis.section import SentinelSection
 
 _PORT, _CLUSTER_PORT, _SENTINEL_PORT = 6379, 16379, 26379
-_SERVERS = re.compile(r"^(redis|redis-stack|redis-stack-server|valkey|keydb) (?!.*sentinel)", re.DOTALL)
-_SENTINELS = re.compile(r"^(redis|valkey)\S* .*sentinel", re.DOTALL)
-_PASSWORDS = re.compile(r"((REDIS|VALKEY)_(MASTER_)?PASSWORD|REDISCLI_AUTH|REQUIREPASS)")
 _ENDANGERED = PromisesAtRisk(spare="RD-103", readiness="RD-102", budget="RD-102", machines="RD-103", volume="RD-105")
+_ALONE = PromisesAtRisk(spare="", readiness="RD-108", budget="", machines="", volume="RD-108")
 _TAKEOVER_S = 30.0  # seconds that RD-102 and RD-103 promise
-
-# What configuration files say; some images write them from variables.
-_MONITOR = re.compile(r"sentinel monitor ([\w.-]+) \S+ \S+ (\d+)")
-_SILENCE = re.compile(r"down-after-milliseconds \S+ (\d+)")
-_USUAL_SILENCE_MS = "30000"  # where a file says nothing of it
-_APPENDS, _SAVES = re.compile(r"""appendonly[\s"']+(yes|no)\b"""), re.compile(r"""\bsave\s+(""|'')""")
-_PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)")
-_EVICTS = re.compile(r"maxmemory-policy\s+(allkeys|volatile)-")
+_NO_FAILOVER = "nothing fails it over: writes stop until its master is back (RD-108)"
 
 
 def is_redis(one: Workload) -> bool:
     return bool(_server_of(one) or _sentinel_of(one))
 
 
-def caches(workloads: Sequence[Workload]) -> Iterator[Found]:
-    """Each Redis there. Sentinels belong to the one with which they share a pod, or else most labels."""
-    sentinels = {one: found for one in workloads if (found := _sentinel_of(one))}
-    servers = {one: found for one in workloads if (found := _server_of(one))}
-    for one, server in list(servers.items()):
-        if why := _why_not(one, server):
-            yield Found("", one.name, why, {})
-            del servers[one]
-    watched = {_nearest(sentinel, servers): sentinel for sentinel in sentinels if servers}
-    for one, server in servers.items():
-        if sentinel := watched.get(one):
-            yield _watched(one, server, sentinel, sentinels[sentinel])
-        else:
-            unwatched = ["no Sentinel watches it: no other server takes over (RD-103)"] if one.size > 1 else []
-            what = f"{_servers(one)}, which no Sentinel watches, so that no promise of it can be tested"
-            yield Found("redis", one.name, what, _entry(one, server), [*_risks(one, server), *unwatched])
+def caches(_: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
+    """Each Redis there. Sentinels and proxies belong to the one with which they share a pod, or most else."""
+    servers = {one: its for one in workloads if (its := _server_of(one))}
+    groups, lone = _grouped(servers)
+    yield from (Found("", one.name, "a Redis that is only a replica of another one", {}, covers=[one]) for one in lone)
+    watched: dict[Workload, tuple[Workload, Json]] = {}
+    for one, watcher in ((one, its) for one in workloads if (its := _sentinel_of(one))):
+        beside = next((group for group in groups if one.name in group.names and one.kind == group.kind), None)
+        if group := beside or nearest(one, [group for group in groups if group.size > 1] or list(groups)):
+            watched.setdefault(group, (group if beside else one, watcher))
+    others = (one for one in workloads if groups and one not in servers)
+    before = by_store(
+        list(filter(None, (proxy_of(one, _PORT, general="redis.proxies") for one in others))), list(groups)
+    )
+    for group, server in groups.items():
+        found = _watched(group, server, *watched[group]) if group in watched else _unwatched(group, server)
+        yield _through(found, before[group][0]) if before[group] and "cluster" not in found.entry else found
 
 
 def _server_of(one: Workload) -> Json | None:
-    return one.server(_PORT, _SERVERS, other=_SENTINEL_PORT)
+    return one.server(_PORT, pattern("redis.servers"), other=_SENTINEL_PORT)
 
 
 def _sentinel_of(one: Workload) -> Json | None:
-    return one.server(_SENTINEL_PORT, _SENTINELS, other=_PORT)
+    return one.server(_SENTINEL_PORT, pattern("redis.sentinels"), other=_PORT)
 
 
-def _why_not(one: Workload, server: Json) -> str:
-    """Why nothing is promised of a Redis; empty when something is."""
-    if _CLUSTER_PORT in [port["containerPort"] for port in server.get("ports", [])]:
-        return "a Redis in cluster mode"
-    return "a Redis that is only a replica of another one" if one.is_replica_only(server) else ""
+def _is_cluster(one: Workload, server: Json) -> bool:
+    ports = [port["containerPort"] for port in server.get("ports", [])]
+    return _CLUSTER_PORT in ports or bool(pattern("redis.cluster").search(one.text(server)))
 
 
-def _nearest(sentinel: Workload, servers: Iterable[Workload]) -> Workload:
-    def shared(one: Workload) -> tuple[bool, int, int]:
-        return one is sentinel, len(one.labels.items() & sentinel.labels.items()), one.size
-
-    return max(servers, key=shared)
+def _grouped(servers: Mapping[Workload, Json]) -> tuple[dict[Workload, Json], list[Workload]]:
+    """Those of one owner are one Redis, and a replica belongs to the master that it names; then the other replicas."""
+    copies = [one for one, its in servers.items() if one.is_replica_only(its) or Configuration(one, its).is_replica]
+    groups: dict[object, list[Workload]] = {}
+    for one in (one for one in servers if one not in copies):
+        release = one.labels.get("app.kubernetes.io/instance") if _is_cluster(one, servers[one]) else ""
+        groups.setdefault(one.owner or release or one, []).append(one)
+    members, lone = {group[0]: group for group in groups.values()}, list[Workload]()
+    for one in copies:
+        master = nearest(one, [first for first in members if first.kind == one.kind])
+        (members[master] if master else lone).append(one)
+    return {merged(group): servers[first] for first, group in members.items()}, lone
 
 
 def _servers(one: Workload) -> str:
     return f"a Redis of {one.size} servers" if one.size > 1 else "a single Redis"
 
 
-def _entry(one: Workload, server: Json) -> dict[str, Any]:
-    password, _ = one.password(server, _PASSWORDS)
-    return {
-        **one.entry(server, _PORT),
-        **one.reached(port_of(server, _PORT)),
-        **({"password": password} if password else {}),
-        **one.volume(server),
-    }
+def _found(one: Workload, server: Json, what: str, more: Mapping[str, Any], risks: Sequence[str]) -> Found:
+    """`more`: the keys that say what fails it over, if anything does."""
+    told, port = Configuration(one, server), port_of(server, _PORT)
+    first = one.services_for("leading") or replace(one, others=()).leading_to(port)
+    services = sorted(one.leading_to(port), key=lambda service: service not in first)
+    entry = {**one.entry(server, _PORT), **one.reached(port, services), **told.login(hint("redis.passwords"))}
+    fails_over = not more.keys().isdisjoint(("sentinel", "cluster", "failover_by"))
+    lost = "RD-104, RD-105" if fails_over else "RD-108"
+    risks = [*one.risks(server, _ENDANGERED if fails_over else _ALONE), *told.risks(lost), *risks]
+    unseen = [
+        *([] if "password" in entry else ["its password: add `password: <Secret>/<key>` if it wants one"]),
+        *([] if told.appends else ["whether it keeps an append-only file, without which a crash loses data"]),
+    ]
+    entry = {**entry, **one.volume(server), **more}
+    return Found("redis", one.name, what, entry, risks, unseen, {}, [one], one.shut_out(port))
 
 
-def _appends(one: Workload, server: Json) -> str:
-    """Whether it keeps an append-only file: yes, no, or empty when that cannot be seen."""
-    text = one.text(server)
-    command, _, files = text.partition("\n")
-    variables = [value for name, value in one.settings(server).items() if name.endswith("_AOF_ENABLED")]
-    said = _APPENDS.findall("\n".join([*(f"appendonly {value}" for value in variables), files, command]))
-    if said:
-        return str(said[-1])  # as Redis reads them: the last line counts, and arguments come after files
-    # A complete configuration, or a command line without one, that does not set it leaves Redis's default.
-    return "no" if re.search(r"^\s*save\s", files, re.MULTILINE) or _PLAIN_START.match(command) else ""
-
-
-def _risks(one: Workload, server: Json) -> Iterator[str]:
-    yield from one.risks(server, _ENDANGERED)
-    text = one.text(server)
-    if _appends(one, server) == "no" and _SAVES.search(text):
-        yield "nothing is kept on disk: a server comes back empty, and its replicas follow it (RD-104, RD-105)"
-    elif _appends(one, server) == "no":
-        yield "there is no append-only file: a crash loses every write since the last snapshot (RD-104, RD-105)"
-    if _EVICTS.search(text):
-        yield "values are thrown away when the memory is full (RD-107)"
+def _unwatched(one: Workload, server: Json) -> Found:
+    told = Configuration(one, server)
+    if _is_cluster(one, server):
+        if told.said(hint("redis.replicas_each")) == "0":
+            what = f"a Redis Cluster of {one.size} masters without replicas"
+            return _found(one, server, what, {"cluster": {"shards": one.size}}, [_NO_FAILOVER])
+        return _found(
+            one, server, f"a Redis Cluster of {one.size} servers, which fails itself over", {"cluster": True}, []
+        )
+    if one.size == 1:
+        return _found(one, server, "a single Redis, without failover", {}, [_NO_FAILOVER])
+    # A label that no template has is one that an operator moves.
+    moved = [its for its in one.services_for("leading") if not its["spec"]["selector"].items() <= one.labels.items()]
+    if moved:
+        name = named_in("redis.operators", f"{one.owner} {server.get('image')}") or "an operator"
+        return _found(one, server, f"{_servers(one)}, which {name} fails over", {"failover_by": name}, [])
+    what = f"a Redis master with {one.size - 1} replicas and no failover"
+    if one.others:
+        return _found(one, server, what, {}, [_NO_FAILOVER])
+    if told.replicates and (domain := one.body["spec"].get("serviceName")):
+        return _found(one, server, what, {"writes_to": f"{one.name}-0.{domain}"}, [_NO_FAILOVER])
+    found = _found(one, server, f"{_servers(one)}, which no Sentinel watches", {}, [_NO_FAILOVER])
+    return replace(found, unseen=[*found.unseen, "whether its servers replicate, and if so which is the master"])
 
 
 def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> Found:
-    settings, text = sentinel.settings(watcher), sentinel.text(watcher)
-
-    def told(ending: str, value: str) -> str:
-        """The first variable whose name ends so, and whose value looks like this."""
-        fitting = (one for name, one in settings.items() if re.search(f"{ending}$", name) and re.fullmatch(value, one))
-        return next(fitting, "")
-
-    monitor, silence = _MONITOR.search(text), _SILENCE.search(text)
-    master, quorum = monitor.groups() if monitor else (told("MASTER_(NAME|SET)", r"[\w.-]+"), told("QUORUM", r"\d+"))
-    silent_ms = silence[1] if silence else told("DOWN_AFTER_(MS|MILLISECONDS)", r"\d+")
-    silent_ms = silent_ms or (_USUAL_SILENCE_MS if monitor else "")
-    watching = {**sentinel.entry(watcher, _SENTINEL_PORT), **sentinel.reached(_SENTINEL_PORT)}
-    usual = SentinelSection.model_fields
+    told, usual, port = Configuration(sentinel, watcher), SentinelSection.model_fields, port_of(watcher, _SENTINEL_PORT)
+    master, quorum, silent_ms = told.master, told.quorum, told.silent_ms
+    watching = {**sentinel.entry(watcher, _SENTINEL_PORT), **sentinel.reached(port)}
     watching |= {"master": master} if master not in ("", usual["master"].default) else {}
-    watching |= {"quorum": int(quorum)} if quorum not in ("", str(usual["quorum"].default)) else {}
-    entry = {**_entry(one, server), "sentinel": watching}
-    risks = [*_risks(one, server), *_quorum_risks(sentinel, int(quorum or 0))]
-    if silent_ms and int(silent_ms) >= _TAKEOVER_S * 1000:
-        risks.append(f"a silent master is missed after {int(silent_ms) // 1000} s only (RD-102, RD-103)")
+    watching |= {"quorum": quorum} if quorum else {}
+    watching |= told.login(hint("redis.sentinel_passwords"), guessing=False)
+    risks = list(_quorum_risks(sentinel, quorum))
+    if silent_ms >= _TAKEOVER_S * 1000:
+        risks.append(f"a silent master is missed after {silent_ms // 1000} s only (RD-102, RD-103)")
+    where = "beside its servers" if sentinel is one else f"of {sentinel.name}"
+    what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' * (sentinel.size > 1)} {where} watch"
+    what += f"; they miss a silent master after {silent_ms / 1000:g} s" if silent_ms else ""
+    found = _found(one, server, what, {"sentinel": watching}, risks)
     unseen = [
-        *([] if "password" in entry else ["its password: add `password: <Secret>/<key>` if it wants one"]),
+        *([] if master else ["the name of the master: the only one that the Sentinels watch is taken"]),
         *([] if quorum else ["how many Sentinels must agree that the master is away"]),
         *([] if silent_ms else ["how long a silent master is borne"]),
-        *([] if _appends(one, server) else ["whether it keeps an append-only file, without which a crash loses data"]),
     ]
-    what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' if sentinel.size > 1 else ''} of {sentinel.name} watch"
-    comments = {"sentinel": "add their password (secret/key) if the Sentinels want one"}
-    return Found("redis", one.name, what, entry, risks, unseen, comments)
+    comments = (
+        {} if "password" in watching else {"sentinel": "add their password (secret/key) if the Sentinels want one"}
+    )
+    closed = (
+        one.shut_out(port_of(server, _PORT), port) if sentinel is one else [*found.shut_out, *sentinel.shut_out(port)]
+    )
+    return replace(found, unseen=[*found.unseen, *unseen], comments=comments, covers=[one, sentinel], shut_out=closed)
+
+
+def _through(found: Found, proxy: Proxy) -> Found:
+    return replace(
+        found,
+        what=f"{found.what}; {proxy.told}",
+        entry={**found.entry, "writes_to": proxy.address(found.entry.get("port", _PORT))},
+        risks=[*found.risks, *proxy.risks("RD-102")],
+        comments={**found.comments, "writes_to": "leave it out if applications do not come this way"},
+        covers=[*found.covers, proxy.workload],
+        shut_out=[*found.shut_out, *proxy.workload.shut_out(proxy.target)],
+    )
 
 
 def _quorum_risks(sentinel: Workload, quorum: int) -> Iterator[str]:

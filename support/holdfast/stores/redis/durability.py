@@ -149,7 +149,7 @@ class ServerLosses:
 
 def keep_value(world: World) -> KeptValue:
     """Writes a value to the master and waits until every server has it. Raises Broken when that does not come."""
-    name = f"hf:kept:{secrets.token_hex(4)}"  # eight digits: no two scenarios meet
+    name = redis_of(world.installation).key(f"kept:{secrets.token_hex(4)}")  # eight digits: no two scenarios meet
     return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
 
 
@@ -163,7 +163,7 @@ def store_everywhere(world: World, keeper: ValueClient, value: Value, seconds: f
     system, before = world.installation, SYSTEM_CLOCK.now()
     keeper.put(world, value, int(seconds))
     kept = KeptValue(keeper, value, seconds, before, SYSTEM_CLOCK.now())
-    everywhere = lies_on(redis_of(system).entry.least, kept)
+    everywhere = lies_on(redis_of(system).holding, kept)
     reason = f"A {keeper.word} was not copied to every server of the {redis_of(system).name}"
     world.eventually(lambda _: _on_servers(system, kept), everywhere, world.suite.limits.at_rest, reason)
     return kept
@@ -231,8 +231,7 @@ def _await_back(world: World, name: str) -> str:
 
 
 def _on_servers(system: Installation, kept: KeptValue) -> list[ValueReading]:
-    pods = [pod for pod in system.parts.pods(redis_of(system).name) if not pod.leaving]
-    return [_on_server(system, kept.keeper, pod, kept.value) for pod in pods]
+    return [_on_server(system, kept.keeper, pod, kept.value) for pod in redis_of(system).holders()]
 
 
 def _on_server(system: Installation, keeper: ValueClient, pod: Pod, value: Value) -> ValueReading:

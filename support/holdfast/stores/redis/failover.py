@@ -9,25 +9,23 @@ from dataclasses import dataclass, field, replace
 
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
+from holdfast.base.waiting import Deadline, Unknown
 from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Downtime, Moment, back_since, downtime
 from holdfast.observer.ledger import LedgerVerdict
-from holdfast.observer.verdicts import Measurement
 from holdfast.profiles.stores import CACHE
-from holdfast.report.attach import attach_table
-from holdfast.report.outages import Outage
+from holdfast.report.attach import attach_table, attach_text
 from holdfast.scenario.incident import Figure, Incident
-from holdfast.scenario.traffic import CACHE as COPIED
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, demand_writes
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
+from holdfast.stores.store import LOOK_S
 
 _SWITCHED = "+switch-master"
 _JOURNAL_S = 300  # seconds of the Sentinels' logs that are read
 _NEEDED = 40  # writes tried in the time in which all must be refused: two seconds of them
+_UNSYNCED_S = 2.0  # for which `everysec` puts a write to the file off while an fsync is under way
 _REFUSED = "NOREPLICAS"  # the error when min-replicas-to-write is not met
 _SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
@@ -42,16 +40,26 @@ class MasterFailover(Failover):
 
     @property
     def name(self) -> str:
-        """The host name by which the Sentinels named the master."""
-        return self.before.watchers[0].master
+        """The host name or address by which the Sentinels named the master."""
+        return next((one.master for one in self.before.watchers if not one.error), "")
+
+    @property
+    def term(self) -> int:
+        return 0
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
         """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay it."""
+        if not self.before.watchers:
+            Failover.demand_promotion(self, limit, reason)
+            self.replaced = True
+            return
+        former = {(one.master, one.port) for one in self.before.watchers}
 
         def complaints(seen: Sequence[SentinelView]) -> list[str]:
-            names = {watcher.master for watcher in seen if not watcher.error}
-            if len(names) == 1 and names != {self.name}:
+            places = {(watcher.master, watcher.port) for watcher in seen if not watcher.error}
+            if len(places) == 1 and places.isdisjoint(former):
                 return []
+            names = {host for host, _ in places}
             named = f"the Sentinels name {' and '.join(sorted(names)) or 'nobody'}"
             return [*sentinels_without_replicas(seen), *alone(seen), *self.blame(limit or math.inf), named]
 
@@ -66,13 +74,8 @@ class MasterFailover(Failover):
         """Where no write could be replicated, the time counts from the return of the replicas."""
         if refused := self.world.things.find(RefusedWrites):  # the writer has ended
             expect(refused, accepts_again(limit), f"The cache did not accept new data again within {limit:g} s")
-            return
-
-        def what() -> str:
-            accepted = self.traffic.leading == COPIED and self.plain_writes().upper <= limit
-            return "accepted new data, but did not copy it" if accepted else ""
-
-        demand_writes(self, self.noun, limit, what)
+        else:
+            demand_writes(self, self.noun, limit)
 
     def figures(self, limit: float) -> Sequence[Figure]:
         """The master before and after, and the unreplicated writes."""
@@ -81,23 +84,21 @@ class MasterFailover(Failover):
         after = master.pod.name if master else "no member"
         how = "in place" if after == self.leader.name else "promotion"
         uncopied = sum(one.outcome == "uncopied" for one in self.traffic.attempts(self.traffic.leading))
-        found = [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a replica", str(uncopied))]
-        return [*found, ("plain writes away", str(self.plain_writes()))] if self.traffic.leading == COPIED else found
+        return [("outcome", f"{how}: {self.leader.name}, then {after}"), ("written without a replica", str(uncopied))]
 
-    def plain_writes(self, since: Moment | None = None) -> Downtime:
-        """How long no master accepted a SET, whether or not a replica had it."""
-        journal, until = self.traffic.observed(), self.traffic.settled_until
-        attempts = [
-            self.traffic.noticed(one)
-            for one in journal.attempts(self.traffic.leading)
-            if journal.steady_since <= one.start < until
-        ]
-        return back_since(attempts, since, self.fault) if since else downtime(attempts, self.fault)
-
-    def _outage(self, seen: Measurement, limit: float, since: Moment | None) -> Outage:
-        """Clients wait until a write is accepted; the verdict also waits until a replica has it."""
-        noticed = replace(seen, bounds=self.plain_writes(since)) if seen.probe == COPIED else seen
-        return Incident._outage(self, noticed, limit, since)
+    def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
+        """Without failover, a crash may cost the last writes that `appendfsync` has not forced to disk."""
+        redis = redis_of(self.system)
+        if redis.entry.failover or not verdict.lost or redis.risks(Deadline(LOOK_S)):
+            return verdict
+        policy = redis.setting(redis.leading_pod(), "appendfsync") or "everysec"
+        since, attempts = self.fault - _UNSYNCED_S, self.traffic.attempts(self.traffic.leading)
+        last = {f"{one.probe}-{one.seq:06d}" for one in attempts if since <= one.end and one.start <= self.in_effect}
+        if policy == "always" or not last.issuperset(verdict.lost):
+            return verdict
+        allowed = f"{len(verdict.lost)} writes of the last {_UNSYNCED_S:g} s are lost, as appendfsync {policy} allows"
+        attach_text("Loss that the settings allow", f"{verdict.place}: {allowed}")
+        return replace(verdict, lost=[])
 
 
 def _that_switched(incident: Incident) -> list[str]:
@@ -112,7 +113,7 @@ def _that_switched(incident: Incident) -> list[str]:
 
 def demand_former_master_follows(world: World, limit: float) -> None:
     """Raises Broken unless the former master is a replica and all are online, in time after its return."""
-    incident, followers = MasterFailover.of(world), redis_of(world.installation).entry.least - 1
+    incident, followers = MasterFailover.of(world), redis_of(world.installation).holding - 1
 
     def complaints(view: CacheView) -> list[str]:
         former = next((server for server in view.servers if server.pod.name == incident.leader.name), None)
@@ -153,11 +154,11 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     over = incident.fault + incident.injection.fault.seconds
     incident.await_end()
     traffic.settle(over, world.suite.limits.settle)
-    told = redis_of(world.installation).ask_server(incident.leader, *(["CONFIG", "GET", name] for name in _SETTINGS))
+    told = {name: redis_of(world.installation).setting(incident.leader, name) for name in _SETTINGS}
     journal = traffic.stop()
     attempts = [one for one in journal.attempts(traffic.leading) if one.start < traffic.settled_until]
     tried = [one for one in attempts if incident.in_effect + limit <= one.start and one.end <= over]
-    settings = {str(words[0]): str(words[1]) for words in told if len(words) > 1}
+    settings = {name: value for name, value in told.items() if value is not None}
     stored = read_at(incident, incident.leader, incident.leader.name)
     seen = RefusedWrites(limit, tried, stored, settings, _back(attempts, over))
     if journal.interrupted:
@@ -171,8 +172,8 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
 
 def _back(attempts: Sequence[Attempt], over: float) -> float | None:
     """When copied writes went on for good."""
-    bad = max((one.start for one in attempts if not one.ok), default=over)
-    good = [one.end for one in attempts if one.ok and one.start > bad]
+    bad = max((one.start for one in attempts if one.outcome != "ok"), default=over)
+    good = [one.end for one in attempts if one.start > bad]
     return max(0.0, min(good) - over) if good else None
 
 

@@ -6,14 +6,21 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
+from holdfast.faults.processes import Place, unstoppable
+from holdfast.kube import Cluster
+from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer.ledger import LedgerVerdict, StoredRow
+from holdfast.observer.observer import ObserverError, RespError
+from holdfast.profiles import Profile
+from holdfast.profiles.stores import CACHE
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.victim import REMOVED, Victim, keep
+from holdfast.scenario.victim import REMOVED, Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.redis import discovery, durability, failover, roles, writer
-from holdfast.stores.redis.cluster import Redis, Sentinels
+from holdfast.stores.redis import authentication, discovery, durability, failover, outage, roles, sentinels, writer
+from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
 from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.view import disputes_in
 from holdfast.stores.store import Kind
 
 
@@ -22,6 +29,26 @@ class RedisStore(Redis):
 
     def write(self) -> Traffic:
         return writer.write_copied(self.system)
+
+    def try_out(self) -> list[str]:
+        """Also at the address at which programs are told to write, and under one of the suite's keys."""
+        view = self.view()
+        if (found := disputes_in(view)) or view.master is None:
+            return found
+        if self.entry.way_in:
+            named, found = self.reached(view.servers)
+            found = found or ([] if named == view.master.pod.name else [f"{self.entry.way_in} leads to no master"])
+        places = [(view.master.pod.ip, 0)]
+        places += [(one.master, int(one.port)) for one in view.watchers[:1] if not self.entry.way_in]
+        for host, port in places:
+            try:
+                self.ask(host, ["GET", self.key("tried")], port=port)
+            except RespError as error:
+                authentication.demand(self.name, host, "", error, proven=False, user=self.entry.user)
+                found.append(f"the master at {host} refuses: {error}")
+            except ObserverError as error:
+                found.append(f"the master does not answer at the address that the Sentinels announce: {error}")
+        return found
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         return writer.stored(self, pod, traffic.ledger, traffic.attempts(traffic.leading))
@@ -55,17 +82,36 @@ class RedisStore(Redis):
         return roles.never_two_masters().complaints(world.things.get(roles.RestartedServer))
 
 
+def _why_none_can_hang(cluster: Cluster, profile: Profile) -> str:
+    """Only in Cluster mode: any other server can pause its clients."""
+    home = profile.cluster.namespace
+    for entry in (one for one in profile.section(CACHE).values() if getattr(one, "cluster", None)):
+        for body in [body for body in instances(cluster, home, entry) if is_ready(body)][:1]:
+            place = Place(home, body["metadata"]["name"], entry.container, entry.port)
+            return profile.lacking("exec") or unstoppable(cluster, place, [SERVER])
+    return ""
+
+
 KIND = Kind(
     "Redis",
     RedisSection,
     RedisStore,
     runs=discovery.is_redis,
-    discover=lambda _, workloads: discovery.caches(workloads),
+    discover=discovery.caches,
     promises="redis",
     companions={SentinelSection: Sentinels},
-    needs={"sentinel": "a Redis that Sentinels watch"},
+    needs={
+        "sentinel": "a Redis that Sentinels watch",
+        "failover": "a Redis that Sentinels, an operator or its own cluster fail over",
+        "no_failover": "a Redis that nothing fails over",
+        "copies_only": "a Redis with replicas that nothing fails over",
+        "watcher_apart": "a Sentinel that can be stopped without a server",
+        "freezing": "a Redis that can be made to hang",
+    },
+    asks={"watcher_apart": sentinels.why_none_can_stop, "freezing": _why_none_can_hang},
     victims=[
         Victim("a copy of the cache", {REMOVED: keep(roles.lose_first_follower)}),
+        Victim("every part of the cache", {REMOVED: strike(outage.lose_everything)}),
         Victim("every cache server", {"is lost, one after the other": keep(durability.lose_every_server)}),
     ],
     words={"Keepsake": {"value": durability.kept_value}},

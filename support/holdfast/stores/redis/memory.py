@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.observer.observer import RespError
+from holdfast.stores.redis import authentication
 from holdfast.stores.redis.cluster import Redis, facts_of
 
-_KEY = "hf:room"
 _LIVES_S = 60  # seconds; then the key goes by itself
 _MEGABYTE = 1_000_000  # bytes that must be free: with less, the next few writes evict keys
 _KEEPS_ALL = "noeviction"
@@ -44,15 +44,17 @@ def read_memory(redis: Redis) -> list[Memory]:
         raise Unknown("the cache has no master that could be given anything")
     refused = ""
     try:
-        redis.ask_server(master.pod, ["SET", _KEY, "x", "EX", str(_LIVES_S)], ["GET", _KEY])
+        redis.ask_server(master.pod, ["SET", redis.key("room"), "x", "EX", str(_LIVES_S)])
     except RespError as error:
+        if error.code == "NOPERM":
+            authentication.demand(redis.name, master.pod.name, "", error, proven=False, user=redis.entry.user)
         refused = str(error)
     for pod in redis.ready_pods():
         told = redis.ask_server(pod, ["INFO", "stats"], ["INFO", "memory"])
         facts = {**facts_of(told[0]), **facts_of(told[1])}
         evicted, most, used = (int(facts[name]) for name in ("evicted_keys", "maxmemory", "used_memory"))
         said = refused if pod.uid == master.pod.uid else ""
-        found.append(Memory(pod.name, evicted, facts["maxmemory_policy"], most, used, said))
+        found.append(Memory(pod.name, evicted, facts.get("maxmemory_policy", _KEEPS_ALL), most, used, said))
     return found
 
 

@@ -3,49 +3,93 @@
 from __future__ import annotations
 
 import asyncio
+import re
+import time
 from collections.abc import Mapping
 from typing import Any
 
 from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.resp import Redis, Refused, sentinel_master
+from holdfast.observer.agent.resp import Login, Place, Redis, Refused, address_of, first_to_name
 from holdfast.observer.agent.result import Result
 
 
 class CacheProbe(LedgerProbe):
-    """SET and WAIT for one replica, on the master that a Sentinel names; looked up for each attempt."""
+    """SET, and WAIT for one replica, on a new connection to the master, which is looked up for each attempt.
+
+    It is the one that the `watchers` name, or that has the `slot` by the word of these servers, or the `host`.
+    """
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        super().__init__(spec, 3.0)  # seconds; three Sentinels of 1 s each may have to be asked
-        self._watchers: list[str] = list(spec["watchers"])
-        self._master = str(spec["master"])
-        self._password = str(spec.get("password", ""))
-        self._watcher_password = str(spec.get("watcher_password", ""))
+        super().__init__(spec, 3.0)  # seconds: one to find the master, half of one for a replica, and a connection
+        self._host = address_of(spec["host"], 6379) if spec.get("host") else None
+        self._asked = [address_of(one, 26379) for one in spec.get("watchers", ())]
+        self._later = [address_of(one, 26379) for one in spec.get("services", ())]  # for when all have new addresses
+        self._master, self._slot = str(spec.get("master", "")), spec.get("slot")
+        self._login = Login.of(spec)
+        self._login_of_asked = self._login if self._slot is not None else Login.of(spec.get("watcher_login", {}))
+        self._prefix, self._waits = str(spec.get("prefix", "hf:")), bool(spec.get("waits", True))
 
     async def attempt(self, seq: int) -> Result:
         end = asyncio.get_running_loop().time() + self.within
         try:
             async with asyncio.timeout_at(end):
-                host, port = await sentinel_master(self._watchers, seq, self._master, self._watcher_password)
-                connection = await Redis.connect(host, port, self._password)
+                host, port = (self.names.address(self._host[0]), self._host[1]) if self._host else await self._find(seq)
+                connection = await Redis.connect(host, port, self._login)
         except (OSError, EOFError, TimeoutError, Refused) as error:
             return Result("fail", f"not connected: {str(error) or 'time is over'}")
         try:
-            return await self._write(connection, seq, end, _short_name(host))
+            return await self._write(connection, seq, end, "" if self._host else _short_name(host))
         finally:
             connection.close()
 
+    async def _find(self, seq: int) -> Place:
+        first = seq % len(self._asked)
+        asked = [*self._asked[first:], *self._asked[:first], *self._later]
+        if self._slot is None:
+            return await first_to_name(asked, self._login_of_asked, self._of_sentinel, "no Sentinel names a master")
+        return await first_to_name(asked, self._login_of_asked, self._of_slot, "no server names a master")
+
+    async def _of_sentinel(self, connection: Redis, _: str) -> Place:
+        if not (told := await connection.ask("SENTINEL", "get-master-addr-by-name", self._master)):
+            raise OSError(f"knows no {self._master}")
+        return str(told[0]), int(told[1])
+
+    async def _of_slot(self, connection: Redis, asked: str) -> Place:
+        for first, last, (host, port, *_), *_ in await connection.ask("CLUSTER", "SLOTS"):
+            if first <= self._slot <= last:
+                return str(host or asked), int(port)
+        raise OSError(f"knows no master of slot {self._slot}")
+
     async def _write(self, connection: Redis, seq: int, end: float, master: str) -> Result:
-        key, accepted = f"hf:{self.ledger}:{self.name}:{seq:06d}", False
+        key, accepted = f"{self._prefix}{self.ledger}:{self.name}:{seq:06d}", 0.0
         try:
             async with asyncio.timeout_at(end):
                 await connection.ask("SET", key, str(self.note(seq)), "EX", "3600")  # an hour, then it goes by itself
-                accepted = True
-                copies = int(await connection.ask("WAIT", "1", "500"))  # one replica within 500 ms
+                accepted = time.monotonic()
+                master = master or await _own_address(connection)
+                copied = not self._waits or await self._is_copied(connection)
         except Refused as error:
             return Result("info" if accepted else "fail", str(error), answered_by=master)
         except (OSError, EOFError, TimeoutError) as error:
             return Result("info", str(error) or "time is over", answered_by=master)
-        return Result("ok" if copies else "uncopied", answered_by=master)
+        return Result("ok", answered_by=master) if copied else Result("uncopied", answered_by=master, end=accepted)
+
+    async def _is_copied(self, connection: Redis) -> bool:
+        try:
+            return int(await connection.ask("WAIT", "1", "500")) > 0  # one replica within 500 ms
+        except Refused as error:
+            if "unknown command" not in str(error):
+                raise
+            return True  # a server without WAIT has no stronger confirmation than its OK
+
+
+async def _own_address(connection: Redis) -> str:
+    """That of the server behind a Service or a proxy; empty where it does not tell."""
+    try:
+        found = re.search(r"\bladdr=\[?([^\s\]]+)\]?:\d+", str(await connection.ask("CLIENT", "INFO")))
+    except Refused:
+        return ""
+    return found[1] if found and not found[1].startswith(("127.0.0.", "::1")) else ""
 
 
 def _short_name(host: str) -> str:

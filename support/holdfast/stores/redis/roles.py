@@ -136,7 +136,7 @@ def _move_away_from_first(world: World) -> None:
     first = min(server.pod.name for server in view.servers)
     if view.master.pod.name == first:
         cache, watcher = redis_of(system), view.watchers[0].pod
-        place, name = cache.sentinels.place(watcher), cache.sentinel.master
+        place, name = cache.sentinels.place(watcher), cache.sentinels.master
         injector(world).once(SentinelFailover(place, name, lambda words: cache.ask_sentinel(watcher, words)[0]), [])
         redis_of(world.installation).await_rejoin(world, world.suite.limits.rejoin)
 

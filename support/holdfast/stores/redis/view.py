@@ -20,6 +20,14 @@ class Server:
     followers: Sequence[str]  # one text per replica, such as state=online,lag=0
     link: str  # of a replica to its master: up or down
     error: str = ""
+    process: str = ""  # its run_id
+    state: str = ""  # in Cluster mode: cluster_state, and what CLUSTER NODES says
+    nodes: str = ""
+
+    @property
+    def online(self) -> list[str]:
+        """Its replicas that are up to date."""
+        return [text for text in self.followers if "state=online" in text and _lag(text) <= _HIGHEST_LAG_S]
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,16 +35,22 @@ class SentinelView:
     """One Sentinel and what it knows of the master."""
 
     pod: Pod
-    master: str  # host name of the master
+    master: str  # host name or address of the master
     followers: int
     others: int
     quorum: int
     quorum_ok: bool
     tilted: bool  # in TILT mode: its clock jumped or it was stopped, and it takes no action for a while
-    resolves_names: str  # yes or no
+    resolves_names: str  # yes or no; empty: not asked, since it knows replicas
     error: str = ""
     reconfiguring: bool = False  # it has promoted a server, and is still reconfiguring the replicas
     misses_master: bool = False  # it cannot reach the master either
+    port: str = ""  # of the master
+    process: str = ""  # the run_id that it has found at the master's address
+
+    def names(self, server: Server) -> bool:
+        """Also by an announced address, such as that of a Service for each pod."""
+        return names_pod(self.master, server.pod) or bool(self.process and self.process == server.process)
 
 
 class SentinelViews(list[SentinelView]):
@@ -48,29 +62,36 @@ class SentinelViews(list[SentinelView]):
 
 @dataclass(frozen=True, slots=True)
 class CacheView:
-    """Servers and Sentinels at one moment."""
+    """Servers and Sentinels at one moment. In Cluster mode the servers are those of one shard."""
 
     servers: Sequence[Server]
     watchers: Sequence[SentinelView]
     promised_quorum: int  # 0: as many as the Sentinels are set to
+    named: str | None = None  # without Sentinels: the server to which writes go, or nothing
+    disputes: Sequence[str] = ()  # those that the way in or the other shards show
+    gaps: Sequence[str] = ()
+    replicas: int | None = None  # how many the master must have, where the profile cannot say
 
     @property
     def master(self) -> Server | None:
-        """The server that most Sentinels name and that reports the master role; None while there is none."""
+        """The server that writes go to, or that most Sentinels name, if it has the master role; else None."""
         for server in self.servers:
-            named = [watcher for watcher in self.watchers if names_pod(watcher.master, server.pod)]
-            if server.role == "master" and len(named) * 2 > len(self.watchers):
+            named = [watcher for watcher in self.watchers if watcher.names(server)]
+            if server.role == "master" and (self.named == server.pod.name or len(named) * 2 > len(self.watchers)):
                 return server
         return None
 
     def __str__(self) -> str:
         roles = ", ".join(f"{server.pod.name} {server.role or 'silent'}" for server in self.servers)
+        if self.named is not None:
+            return f"{roles}; writes go to {self.named or 'no server'}"
         return f"{roles}; Sentinels name {', '.join(sorted({watcher.master or 'nobody' for watcher in self.watchers}))}"
 
 
 def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
+    named = f"{followers} online replicas, named by {watchers} Sentinels that know each other"
     return without_complaints(
-        f"one master with {followers} online replicas, named by {watchers} Sentinels that know each other",
+        f"one master with {named if watchers else 'all its replicas online'}",
         lambda view: [*gaps_in(view, followers, watchers), *disputes_in(view)],
     )
 
@@ -79,18 +100,24 @@ def disputes_in(view: CacheView) -> list[str]:
     """Why it is not certain that exactly one server is the master."""
     masters = [server.pod.name for server in view.servers if server.role == "master"]
     everybody: list[Server | SentinelView] = [*view.servers, *view.watchers]
-    found = [f"{one.pod.name} {one.error}" for one in everybody if one.error]
+    found = [*(f"{one.pod.name} {one.error}" for one in everybody if one.error), *view.disputes]
     if len(masters) != 1:
         found.append(f"{len(masters)} servers take themselves for the master: {', '.join(masters) or 'none'}")
     elif view.master is None:
-        found.append(f"{masters[0]} takes itself for the master, but the Sentinels name another")
-    named = sorted({watcher.master for watcher in view.watchers if not watcher.error})
-    return found + ([f"the Sentinels name {' and '.join(named) or 'nobody'}"] if len(named) != 1 else [])
+        but = "the Sentinels name another" if view.named is None else f"writes go to {view.named or 'no server'}"
+        found.append(f"{masters[0]} takes itself for the master, but {but}")
+    answers = [one for one in view.watchers if not one.error]
+    meant = {next((its.pod.name for its in view.servers if one.names(its)), one.master) for one in answers}
+    if view.named is None and len(meant) != 1:
+        found.append(f"the Sentinels name {' and '.join(sorted({one.master for one in answers})) or 'nobody'}")
+    return found
 
 
 def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
     """What is missing for another server to take over: a replica, a Sentinel, or what one knows of the others."""
+    followers = followers if view.replicas is None else view.replicas
     found = [] if len(view.watchers) == watchers else [f"{len(view.watchers)} Sentinels instead of {watchers}"]
+    found += view.gaps
     too_few = any(one.quorum > max(watchers, len(view.watchers)) for one in view.watchers)  # even when all are there
     found += [*sentinels_without_replicas(view.watchers), *map(Final if too_few else str, alone(view.watchers))]
     for watcher in view.watchers:
@@ -107,14 +134,12 @@ def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
         if watcher.quorum_ok and watcher.quorum != (view.promised_quorum or watcher.quorum):
             found.append(f"{name} has no quorum as promised (needs {watcher.quorum}, promised {view.promised_quorum})")
         found += [f"{name} is in TILT mode"] if watcher.tilted else []
-        if watcher.resolves_names == "yes" and watcher.master.replace(".", "").isdigit():
-            found.append(f"{name} names the master by address ({watcher.master}), not by host name")
     if view.master is None:
         return found
-    online = [text for text in view.master.followers if "state=online" in text and _lag(text) <= _HIGHEST_LAG_S]
-    if len(online) != followers:
+    if len(online := view.master.online) != followers:
         found.append(f"{view.master.pod.name} has {len(online)} online replicas instead of {followers}")
-    return found + [f"{s.pod.name} has lost its master" for s in view.servers if s.role == "slave" and s.link != "up"]
+    found += [f"{one.pod.name} has lost its master" for one in view.servers if one.role == "slave" and one.link != "up"]
+    return list(dict.fromkeys(found))
 
 
 def alone(watchers: Sequence[SentinelView]) -> list[str]:

@@ -1,11 +1,15 @@
-"""holdfast's own writers to a Redis: a write is confirmed when a replica has it, and is read back later."""
+"""holdfast's own writers to a Redis: where it fails over, the ledger takes only writes that a replica has."""
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from math import inf
+from typing import Any
 
+from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Unknown
+from holdfast.kube import NotFound
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.ledger import LedgerVerdict, StoredRow, compare, row_of_note
 from holdfast.observer.plan import ProbePlan, StoreProbe
@@ -13,7 +17,10 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import CACHE, LONGEST_S, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
+from holdfast.stores.redis import shards
+from holdfast.stores.redis.answering import Answering
 from holdfast.stores.redis.cluster import Redis, redis_of
+from holdfast.stores.redis.view import CacheView
 
 _PROBE = f"{__package__}.probe"
 _RATE = 20.0  # steady writes per second
@@ -21,33 +28,60 @@ _KEYS_AT_ONCE = 500  # keys read with one command
 
 
 class CacheWriters(Writers):
-    """Writers whose verdicts wait for a replica, which a program that sends a plain SET does not."""
-
-    def noticed(self, attempt: Attempt) -> Attempt:
-        """A write that no replica has yet was accepted all the same."""
-        return replace(attempt, outcome="ok") if attempt.outcome == "uncopied" else attempt
+    """A program is served when its SET is accepted; the ledger needs those that a replica has, too."""
 
     @property
     def all_titles(self) -> Mapping[str, str]:
         return {**super().all_titles, CACHE: "cache writes"}
 
+    def warm_up(self, within: float) -> None:
+        super().warm_up(within)
+        self.fill_ledger(-inf, within)
+
+    def fill_ledger(self, since: float, within: float) -> None:
+        def copied() -> int:
+            return sum(one.outcome == "ok" and one.start >= since for one in self.run.attempts(self.leading))
+
+        if self.journal is None:
+            self._await_row(copied, within)
+
 
 def write_copied(system: Installation) -> Traffic:
-    """Starts a writer that sends SET and WAIT to the master that a Sentinel names."""
+    """Starts a writer that finds the master as programs do."""
     ledger, redis = new_ledger(system), redis_of(system)
-    sentinels = [f"{pod.ip}:{redis.sentinel.port}" for pod in redis.sentinels.ready_pods()]
-    if not sentinels:
-        raise Unknown("no Sentinel of the cache is ready to name the master")
-    settings = {"watchers": sentinels, "master": redis.sentinel.master, "password": redis.password}
-    probe = StoreProbe(
-        _PROBE, CACHE, system.capped(_RATE), ledger, {**settings, "watcher_password": redis.sentinels.password}
-    )
-    return CacheWriters(
-        system.observer.start(ProbePlan([probe], LONGEST_S)),
-        ledger,
-        CACHE,
-        members=redis,
-    )
+    view = redis.view()  # which tells at once if the suite is kept out
+    settings = {**redis.login, **_way(redis, view), "prefix": redis.key(""), "waits": bool(redis.entry.failover)}
+    probe = StoreProbe(_PROBE, CACHE, system.capped(_RATE), ledger, settings)
+    return CacheWriters(system.observer.start(ProbePlan([probe], LONGEST_S)), ledger, CACHE, members=redis)
+
+
+def _way(redis: Redis, view: CacheView) -> dict[str, Any]:
+    if redis.entry.way_in:
+        return {"host": with_port(redis.way_host, redis.entry.way_port)}
+    if redis.entry.cluster:
+        return {**_asked(redis), "slot": shards.SLOT}
+    if redis.entry.sentinel:
+        return {**_asked(redis.sentinels), "master": redis.sentinels.master, "watcher_login": redis.sentinels.login}
+    if view.master is None:
+        raise Unknown(f"the cache has no master: {view}")
+    return {"host": with_port(view.master.pod.ip, redis.entry.port)}
+
+
+def _asked(workload: Answering) -> dict[str, list[str]]:
+    """Its pods, and the Services by which their successors are found."""
+    if not (pods := [with_port(pod.ip, workload.entry.port) for pod in workload.ready_pods()]):
+        raise Unknown(f"no pod of the {workload.name} is ready to name the master")
+    return {"watchers": pods, "services": services_of(workload)}
+
+
+def services_of(workload: Answering) -> list[str]:
+    """<name>:<port> of each Service that leads to the port of its pods."""
+    system, found = workload.system, []
+    for service in system.addresses.in_front_of(workload.name):
+        with contextlib.suppress(NotFound):
+            ports = [one.port for one in system.addresses.arrivals(service) if one.target == workload.entry.port]
+            found += [f"{service}.{system.namespace}:{port}" for port in ports[:1]]
+    return found
 
 
 def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
@@ -61,7 +95,7 @@ def stored(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> 
     rows = []
     for start in range(0, len(attempts), _KEYS_AT_ONCE):
         some = attempts[start : start + _KEYS_AT_ONCE]
-        values = redis.ask_server(pod, ["MGET", *(f"hf:{ledger}:{one.probe}:{one.seq:06d}" for one in some)])[0]
+        values = redis.ask_server(pod, ["MGET", *(redis.key(f"{ledger}:{one.probe}:{one.seq:06d}") for one in some)])[0]
         found = zip(some, values, strict=True)
         rows += [row_of_note(ledger, one.probe, one.seq, value) for one, value in found if value is not None]
     return rows

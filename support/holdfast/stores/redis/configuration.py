@@ -1,0 +1,96 @@
+"""What the pod template of a server or a Sentinel tells of its settings, for `discover`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from holdfast.discovery.hints import hint, pattern
+from holdfast.discovery.workload import Workload
+from holdfast.kube import Json
+
+_SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
+_USUAL_SILENCE_MS = 30000
+_PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)|--")
+
+
+class Configuration:
+    """Of one container. As Redis reads them, the last line counts, and arguments come after files."""
+
+    def __init__(self, workload: Workload, container: Json) -> None:
+        self._workload, self._container = workload, container
+        self._sources, self._text = workload.sources(container), workload.text(container)
+
+    def said(self, words: str) -> str:
+        """What the last match of a pattern has captured; empty when there is none."""
+        found = [next(filter(None, one.groups()), "") for one in re.finditer(words, self._text, re.MULTILINE)]
+        return found[-1] if found else ""
+
+    @property
+    def replicates(self) -> bool:
+        return bool(re.search("replicaof|slaveof", self._text))
+
+    @property
+    def is_replica(self) -> bool:
+        """Whether every pod is one: a script would decide that for each."""
+        command = self._sources.command
+        return bool(_PLAIN_START.match(command) and re.search(r"--(replicaof|slaveof)\b", command))
+
+    @property
+    def appends(self) -> str:
+        """Whether it keeps an append-only file: yes, no, or empty when that cannot be seen."""
+        if said := self.said(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
+            return said
+        # A complete configuration, or a command line without one, that does not set it leaves Redis's default.
+        whole = re.search(r"^\s*save\s", self._text, re.MULTILINE) or _PLAIN_START.match(self._sources.command)
+        return "no" if whole else ""
+
+    def risks(self, endangered: str) -> Iterator[str]:
+        if self.appends == "no" and re.search(r"""\bsave(\s+(""|'')| {2}| $)""", self._text, re.MULTILINE):
+            yield f"nothing is kept on disk: a server comes back empty, and its replicas follow it ({endangered})"
+        elif self.appends == "no":
+            yield f"there is no append-only file: a crash loses every write since the last snapshot ({endangered})"
+        policy, most = self.said(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.said(rf"maxmemory{_SPACE}([^\s\"']+)")
+        if policy.startswith(("allkeys", "volatile")) and most not in ("", "0"):
+            yield "values are thrown away when the memory is full (RD-107)"
+
+    @property
+    def master(self) -> str:
+        """The name under which a Sentinel watches it."""
+        directive = r"sentinel (?:monitor|down-after-milliseconds|failover-timeout|parallel-syncs) ([\w.-]+) "
+        return self.said(directive) or self.said(hint("redis.master_name"))
+
+    @property
+    def quorum(self) -> int:
+        return int(self.said(r"sentinel monitor \S+ \S+ \S+ (\d+)") or self.said(r'QUORUM="?(\d+)') or 0)
+
+    @property
+    def silent_ms(self) -> int:
+        """How long a Sentinel bears a silent master; 0 when that cannot be seen."""
+        said = self.said(r"down-after-milliseconds \S+ (\d+)|DOWN_AFTER(?:_MS|_MILLISECONDS)?=(\d+)")
+        return int(said or (_USUAL_SILENCE_MS if re.search(r"sentinel monitor", self._text) else 0))
+
+    def login(self, passwords: Sequence[str], *, guessing: bool = True) -> dict[str, Any]:
+        """The profile's keys for signing in. `guessing`: a mounted Secret's only password counts, too."""
+        sources = self._sources
+        demanded = sources.meant_by(
+            "".join(re.findall(r"--requirepass[ =](\"?\$\(cat [^)]*|\S+)", sources.command)[:1])
+        )
+        password = demanded or self._workload.password(self._container, passwords)[0]
+        password = password or (sources.mounted_key("(?i)pass|^auth$") if guessing else "")
+        users = [value for name, value in sources.settings.items() if pattern("redis.users").fullmatch(name)]
+        found = {"password": password, "user": "".join(one for one in users[:1] if one != "default" and guessing)}
+        return {key: value for key, value in (found | {"tls": self._tls()}).items() if value}
+
+    def _tls(self) -> object:
+        """The server's own certificate is one that it accepts of a client."""
+        if not pattern("redis.tls").search(self._text):
+            return False
+        files = [
+            self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)|TLS_{kind.upper()}(?:_FILE)?=(/\S+)")
+            for kind in ("cert", "key")
+        ]
+        certificate, key = map(self._sources.file, files)
+        wanted = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
+        return {"certificate": certificate, "key": key} if certificate and key and wanted else True

@@ -1,0 +1,143 @@
+"""The Sentinels of a Redis: what each knows of the master, and how one is taken away."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping
+from functools import cached_property
+from typing import Any, cast
+
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import Unknown
+from holdfast.faults.base import Fault
+from holdfast.faults.processes import Place, unstoppable
+from holdfast.faults.scripts import Processes
+from holdfast.kube import Cluster, NotFound
+from holdfast.kube.workloads import instances, is_ready, objects_of
+from holdfast.observer.observer import ObserverError, RespError
+from holdfast.profiles import Profile
+from holdfast.profiles.stores import CACHE
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.redis.answering import Answering, facts_of, pairs_of
+from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.view import SentinelView
+
+
+class Sentinels(Answering):
+    """The Sentinels of a Redis, which itself checks that they agree."""
+
+    entry: SentinelSection
+    keys = "sentinel."
+    _only = ""  # the name of the only master that they watch, where the profile names none
+
+    @cached_property
+    def login(self) -> Mapping[str, Any]:
+        """Charts hand the Sentinels the servers' password whether or not they demand it."""
+        return {**super().login, "optional": True}
+
+    @property
+    def master(self) -> str:
+        """The name by which they know the master."""
+        return self._only or self.entry.master
+
+    def data_folders(self, pod: Pod) -> list[str]:
+        """The folder of the configuration file, which a Sentinel rewrites."""
+        file = facts_of(self.ask(pod.ip, ["INFO", "server"])[0]).get("config_file", "").strip()
+        return [file.rpartition("/")[0]] if file else []
+
+    def views(self) -> list[SentinelView]:
+        return [self._view(pod) for pod in self.pods() if not pod.leaving]
+
+    def down_after(self) -> float:
+        """The live down-after-milliseconds of the first that answers, in seconds."""
+        for pod in self.ready_pods():
+            with contextlib.suppress(ObserverError):
+                return float(self._of_master(pod)[0]["down-after-milliseconds"]) / 1000  # it is in milliseconds
+        raise Unknown("no Sentinel is ready to tell its settings")
+
+    def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
+        """Its process is frozen where a scale-down would take a server along, or would be undone."""
+        system, cache = self.system, self.system.cache
+        if _can_be_scaled(system.cluster, system.namespace, cast(RedisSection, cache.entry)):
+            return super().one_stopped(seconds)
+        master = cache.leading_pod()
+        if (pod := next((one for one in reversed(self.ready_pods()) if one.uid != master.uid), None)) is None:
+            raise Unknown("no Sentinel is ready outside the pod of the master")
+        if why := unstoppable(system.cluster, self.place(pod), self.processes):
+            raise Skipped(f"a Sentinel cannot be stopped alone: {why}")
+        return self.frozen([pod], seconds), pod
+
+    def _of_master(self, pod: Pod) -> tuple[dict[str, str], dict[str, str]]:
+        """What it says of the master, and of itself."""
+        try:
+            master, own = self.ask(pod.ip, ["SENTINEL", "MASTER", self.master], ["INFO", "sentinel"])
+        except RespError as error:
+            if self._only or "master" in self.entry.model_fields_set or "No such master" not in str(error):
+                raise
+            watched = self.ask(pod.ip, ["SENTINEL", "MASTERS"])[0]
+            if len(watched) != 1:
+                raise
+            self._only = pairs_of(watched[0])["name"]
+            return self._of_master(pod)
+        return pairs_of(master), facts_of(own)
+
+    def _view(self, pod: Pod) -> SentinelView:
+        try:
+            facts, own = self._of_master(pod)
+            followers, quorum_ok = int(facts.get("num-slaves", 0)), self._quorum_ok(pod)
+            resolves = "" if followers else self._resolves_names(pod)
+        except (ObserverError, RespError) as error:
+            return SentinelView(pod, "", 0, 0, 0, False, False, "", self.why_silent(pod.name, pod.ip, error))
+        misses = not {"s_down", "disconnected"}.isdisjoint(facts.get("flags", "").split(","))
+        return SentinelView(
+            pod=pod,
+            master=facts.get("ip", ""),
+            followers=followers,
+            others=int(facts.get("num-other-sentinels", 0)),
+            quorum=int(facts.get("quorum", 0)),
+            quorum_ok=quorum_ok,
+            tilted=own.get("sentinel_tilt", "0") != "0",
+            resolves_names=resolves,
+            reconfiguring=facts.get("failover-state") == "reconf_slaves",
+            misses_master=misses,
+            port=facts.get("port", ""),
+            process="" if misses else facts.get("runid", ""),
+        )
+
+    def _resolves_names(self, pod: Pod) -> str:
+        try:
+            told = self.ask(pod.ip, ["SENTINEL", "CONFIG", "GET", "resolve-hostnames"])[0]
+        except RespError:  # before Redis 6.2, or forbidden; it would only name a cause
+            return ""
+        return pairs_of(told).get("resolve-hostnames", "")
+
+    def _quorum_ok(self, pod: Pod) -> bool:
+        try:
+            return str(self.ask(pod.ip, ["SENTINEL", "CKQUORUM", self.master])[0]).startswith("OK")
+        except RespError as error:
+            if error.code == "NOPERM":
+                raise
+            return False  # CKQUORUM answers with an error when there is no quorum
+
+
+def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> bool:
+    """Whether the Sentinels are one StatefulSet that has no server, and that no operator scales back."""
+    entry = redis.sentinel
+    if entry is None or not entry.statefulset or entry.names[1:] or entry.name in redis.names:
+        return False
+    try:
+        return not objects_of(cluster, namespace, entry)[0]["metadata"].get("ownerReferences")
+    except NotFound:  # a difference, which the scenario reports
+        return True
+
+
+def why_none_can_stop(cluster: Cluster, profile: Profile) -> str:
+    """Why no Sentinel can be taken away without a server; empty when one can."""
+    home = profile.cluster.namespace
+    for redis in profile.section(CACHE).values():
+        if (entry := getattr(redis, "sentinel", None)) and not _can_be_scaled(cluster, home, redis):
+            ready = [body["metadata"]["name"] for body in instances(cluster, home, entry) if is_ready(body)]
+            place = Place(home, next(iter(ready), ""), entry.container, entry.port)
+            if why := profile.lacking("exec") or (ready and unstoppable(cluster, place, [Processes.APPLICATION])):
+                return f"a Sentinel cannot be stopped alone: {why}"
+    return ""
