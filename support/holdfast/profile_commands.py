@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
@@ -15,6 +16,9 @@ from holdfast.base.yaml_files import Unreadable
 from holdfast.profiles import load_profile, profile_names
 from holdfast.profiles.files import NO_PROFILE, file_of
 from holdfast.profiles.salvage import contexts_in
+
+if TYPE_CHECKING:
+    from holdfast.observer.observer import Observer
 
 Say = Callable[[str], object]
 
@@ -31,8 +35,8 @@ def check_files(say: Say) -> None:
     os.environ[_PROFILE] = ",".join(names)  # children run in another folder
 
 
-def check(say: Say, *, offline: bool) -> int:
-    """Checks the chosen profiles, and compares them with their cluster unless `offline`."""
+def check(say: Say, *, offline: bool, read_only: bool = False) -> int:
+    """Checks the chosen profiles; unless `offline` against their cluster, and unless `read_only` by trying them."""
     if not profile_names():
         raise Refusal(
             "The name of the profile is empty.", "Give its file or name, or fill in holdfast.yaml.", ExitCode.USAGE
@@ -50,10 +54,16 @@ def check(say: Say, *, offline: bool) -> int:
         say("It was not compared with a cluster; --offline checks only the file.")
         raise
     from holdfast.runner.profile_check import check as compare  # which takes a second to load
+    from holdfast.runner.profile_trial import observer_for, tried
 
     code = int(ExitCode.OK)
     for name, profile in where.profiles.items():
         checked = compare(cluster, where.platform, name, profile)
+        if read_only or checked.asleep or checked.exit_code == ExitCode.MISSING_RIGHT or not checked.present:
+            observer: Observer | str = "--read-only" if read_only else "no run could begin"
+        else:
+            observer = observer_for(cluster, where.platform, profile)
+        checked = tried(checked, cluster, where.platform, observer)
         say("\n".join(checked.lines()))
         code = code or checked.exit_code
     return code

@@ -1,1 +1,1 @@
-"""Read-only discovery of a cluster: `holdfast discover` and `holdfast profile check`."""
+"""Read-only discovery of a cluster: `holdfast discover`."""

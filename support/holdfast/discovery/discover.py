@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import difflib
+import re
 import sys
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -13,8 +14,9 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery import web
+from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace, read
-from holdfast.discovery.workload import Found, Workload, workloads
+from holdfast.discovery.workload import Found, Workload, program_of, workloads
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles.stores import KINDS
 
@@ -22,6 +24,7 @@ _SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
 _HEAD = "# Written by `holdfast discover`. Change what is wrong. Every key: profile-reference.md in the manual."
 
 _UNKNOWN = ExitCode.UNKNOWN_SYSTEM
+_LISTED = 500  # names in one line
 _WIDTH = 120  # columns up to which an entry stands on one line
 
 
@@ -33,17 +36,21 @@ class Discovery:
     context: str  # under which it was seen; empty: that of the pod in which this runs
     found: Sequence[Found]
     unread: Sequence[str]
+    not_understood: Sequence[str] = ()  # names of workloads
 
     def lines(self) -> Iterator[str]:
         """What there is, which risks can be seen, and what could not be seen."""
         yield from (f"  {one.name}: {one.what}" for one in self.found)
         risks = [f"  {one.name}: {risk}" for one in self.found for risk in one.risks]
-        yield (
-            "Risks that can be seen already, each with the promises that it endangers:"
-            if risks
-            else "No risk can be seen."
-        )
+        if self.not_understood:
+            yield f"Not understood, so not in the profile and not judged: {_some(self.not_understood)}."
+        partial = self.not_understood or self.unread or any(one.unseen or not one.section for one in self.found)
+        none = "No risk can be seen in what was understood." if partial else "No risk can be seen."
+        yield "Risks that can be seen already, each with the promises that it endangers:" if risks else none
         yield from risks
+        if blocked := [f"  {one.name}: {what}" for one in self.found for what in one.shut_out]:
+            yield "Warning: where NetworkPolicies are enforced, nothing can be judged yet of these:"
+            yield from blocked
         unseen = [f"  {one.name}: {what}" for one in self.found for what in one.unseen]
         if unseen or self.unread:
             yield "What could not be seen:"
@@ -54,9 +61,10 @@ class Discovery:
         described = {section: [one for one in self.found if one.section == section] for section in _SECTIONS}
         where = {"namespace": self.namespace} | ({"context": self.context} if self.context else {})
         folders = [kind.promises for key, kind in KINDS.items() if described[key]]
+        promises = list(dict.fromkeys([*folders, *(["web"] if described["web"] else [])]))
         lines = [
             _HEAD,
-            _line("promises", list(dict.fromkeys([*folders, *(["web"] if described["web"] else [])]))),
+            _line("promises", promises, "" if promises else "none that is shipped applies: only your own features run"),
             _line("cluster", where, "nothing is broken under another context" if self.context else ""),
         ]
         for section, entries in described.items():
@@ -76,10 +84,13 @@ def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
     around = read(cluster, namespace)
     everything = workloads(around)
     found = _described(around, everything)
+    known = {(one.kind, name) for entry in found for one in entry.covers for name in one.names}
+    named = {entry.name for entry in found if not entry.covers}  # by a plugin that does not say what it covers
+    rest = [one.name for one in everything if (one.kind, one.name) not in known and one.name not in named]
     if not any(one.section for one in found):
-        raise _nothing(cluster, around, found)
+        raise _nothing(cluster, around, found, rest)
     asleep = ["on which nodes they run: they are asleep"] if any(one.asleep for one in everything) else []
-    return Discovery(namespace, context, found, [*asleep, *around.unread])
+    return Discovery(namespace, context, found, [*asleep, *around.unread], rest)
 
 
 def save(text: str, file: Path) -> None:
@@ -94,9 +105,14 @@ def save(text: str, file: Path) -> None:
 
 def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
     """Stores, then websites and other workloads. A duplicate name is made longer: a profile has each once."""
-    programs = [one for one in everything if not any(kind.runs(one) for kind in KINDS.values())]
-    sites = [("program", one) for one in web.websites(around, programs)]
-    stores = [(kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)]
+    stores: list[tuple[str, Found]] = [
+        (kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)
+    ]
+    taken = {(one.kind, name) for _, entry in stores for one in entry.covers for name in one.names}
+    rest = [one for one in everything if not any(kind.runs(one) for kind in KINDS.values())]
+    foreign = {one: _other_store(one) for one in rest if (one.kind, one.name) not in taken}
+    stores += [("store", Found("", one.name, what, {}, covers=[one])) for one, what in foreign.items() if what]
+    sites = [("program", one) for one in web.websites(around, [one for one, what in foreign.items() if not what])]
     found: dict[str, Found] = {}
     for word, one in (*sites, *stores):
         name = one.name
@@ -107,10 +123,26 @@ def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]
     return [*named[len(sites) :], *named[: len(sites)]]
 
 
-def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found]) -> Refusal:
+def _other_store(one: Workload) -> str:
+    """What it is, if it is a store or a broker for which no plugin is installed."""
+    container = one.containers[0]
+    image, ports = program_of(container).split()[0], {its["containerPort"] for its in container.get("ports", [])}
+    for title, signs in hint("other_stores").items():
+        by_port = ports.intersection(signs.get("ports", ())) and not pattern("any.helpers").search(image)
+        if by_port or re.fullmatch(signs["image"], image):
+            return f"a store or broker that holdfast does not know ({title}), and never stops"
+    return ""
+
+
+def _some(names: Sequence[str]) -> str:
+    return ", ".join(names[:_LISTED]) + (f" and {len(names) - _LISTED} more" if names[_LISTED:] else "")
+
+
+def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found], rest: Sequence[str]) -> Refusal:
     name = around.name
-    if found:
-        told = "; ".join(f"{one.name} is {one.what}" for one in found)
+    if found or rest:
+        lines = [f"{one.name} is {one.what}" for one in found]
+        told = "; ".join([*lines, *([f"not understood: {_some(rest)}"] if rest else [])])
         return Refusal(f"In the namespace {name} is nothing that a profile can describe: {told}.", "", _UNKNOWN)
     if around.unread:
         sentence = f"The namespace {name} could not be read ({'; '.join(around.unread)})."

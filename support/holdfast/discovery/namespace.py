@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, ItemsView, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
+from functools import cache, cached_property, partial
 from typing import Any, TypeVar
 
 from holdfast.base.waiting import Deadline
+from holdfast.discovery.hints import is_role
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
+from holdfast.kube.kinds import kind_of
+from holdfast.kube.routes import Route, routes_in
+from holdfast.kube.snapshot import Index
 from holdfast.profiles.model import Web
 from holdfast.profiles.stores import KINDS
 from holdfast.scenario.installation import is_ingress_pod
@@ -20,12 +24,13 @@ T = TypeVar("T")
 WITHIN_S = 6.0
 _KINDS = (
     *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
-    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets"),
+    *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "replicasets", "networkpolicies"),
 )
+_ROUTES = ("httproutes", "ingressroutes", "routes")  # custom resources
 _ENTRANCE, _CLASSES = "entrance", "ingressclasses"
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Namespace:
     """The objects of one namespace."""
 
@@ -35,17 +40,53 @@ class Namespace:
     entrance: bool = False  # whether the cluster has an ingress controller that holdfast finds by itself
     controllers: Sequence[Json] = ()  # the pods in the namespace of that controller
     classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
+    cluster: Cluster | None = None  # for the little that is read only when it is needed
 
     def all(self, kind: str) -> Sequence[Json]:
         """The objects of a kind; none when it could not be read."""
         return self.objects.get(kind, ())
 
+    def index(self, kind: str) -> Index:
+        if kind not in self._indexes:
+            self._indexes[kind] = Index(self.all(kind))
+        return self._indexes[kind]
+
+    @cached_property
+    def _indexes(self) -> dict[str, Index]:
+        return {}
+
+    @cached_property
+    def secret_keys(self) -> Mapping[str, Sequence[str]]:
+        """The keys of each Secret, never their values; none when they may not be listed."""
+        try:
+            found = self.cluster.list("secrets", self.name, fields="type!=helm.sh/release.v1") if self.cluster else []
+        except ApiError:
+            return {}
+        return {body["metadata"]["name"]: list(body.get("data") or {}) for body in found}
+
+    @cached_property
+    def routes(self) -> list[Route]:
+        return routes_in(self.objects, cache(self._gateway))
+
+    @cached_property
+    def selectors(self) -> list[tuple[Json, ItemsView[str, str]]]:
+        """Each Service with the part of its selector that a pod template has, if there is such."""
+        whole = ((one, (one["spec"].get("selector") or {}).items()) for one in self.all("services"))
+        lasting = ((one, {key: value for key, value in labels if not is_role(key)}) for one, labels in whole)
+        return [(one, labels.items()) for one, labels in lasting if labels]
+
+    def _gateway(self, namespace: str, name: str) -> Json | None:
+        try:
+            return self.cluster.get("gateways", name, namespace or self.name) if self.cluster else None
+        except ApiError:  # it often belongs to another team
+            return None
+
 
 def read(cluster: Cluster, name: str) -> Namespace:
-    """Everything that describes databases, caches and websites there. Secrets are not read."""
+    """Everything that describes databases, caches and websites there."""
     custom = {kind: label for store in KINDS.values() for kind, label in store.resources().items()}
     asked: dict[str, Callable[[], Sequence[Json]]]
-    asked = {kind: partial(cluster.list, kind, name) for kind in (*_KINDS, *custom)}
+    asked = {kind: partial(listed, cluster, kind, name) for kind in (*_KINDS, *_ROUTES, *custom)}
     asked[_ENTRANCE] = partial(cluster.list, "pods", Web.model_fields["entrance"].default)
     asked[_CLASSES] = partial(cluster.list, _CLASSES)
     answers = at_once(asked)
@@ -58,8 +99,17 @@ def read(cluster: Cluster, name: str) -> Namespace:
         # A kind that the cluster does not know has no objects; but an account without permission is not told so.
         if isinstance(error, ApiError) and not isinstance(error, NotFound) and kind not in (_ENTRANCE, _CLASSES)
         if kind not in custom or custom[kind] in labels
+        if kind not in _ROUTES or cluster.serves(kind_of(kind).api)
     ]
-    return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes)
+    return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster)
+
+
+def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
+    """Without their managedFields, which are half of their size."""
+    found = cluster.list(kind, namespace)
+    for body in found:
+        body["metadata"].pop("managedFields", None)
+    return found
 
 
 def at_once(questions: Mapping[str, Callable[[], T]], within: float = WITHIN_S) -> Mapping[str, T | ApiError]:

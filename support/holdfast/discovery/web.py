@@ -1,4 +1,4 @@
-"""Discovers websites in a namespace: the backends of Ingresses, or else each HTTP Service."""
+"""Discovers websites in a namespace: what routes and load balancers expose, or else each HTTP Service."""
 
 from __future__ import annotations
 
@@ -8,163 +8,232 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from holdfast.base.hosts import bracketed
+from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, PromisesAtRisk, Workload
+from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged
 from holdfast.kube import Json
 from holdfast.kube.ingresses import without_controller
 from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.kube.routes import Route, balancer_of
 from holdfast.profiles.model import Autoscaler
 
 _ENDANGERED = PromisesAtRisk(spare="WB-102, WB-103", readiness="WB-104, WB-105", budget="WB-108", machines="WB-106")
 _ANY_PAGE = "add `contains`, or any page counts, even an empty one"
-_HTTP_PORTS = (80, 3000, 8000, 8080)  # assumed to be HTTP when the port has no name or appProtocol
+_ITS_PATH = "only this path is routed to it; if that is no page, name one below it, or add its `status`"
+
+Port = tuple[Json, Json]  # a Service, and one of its ports
 
 
 @dataclass(frozen=True, slots=True)
 class _Site:
-    """A website, and the port of a Service behind it for each of its pages."""
+    """One page to ask for, and the Services that get the request."""
 
     name: str
     entry: Mapping[str, Any]
-    behind: Sequence[tuple[Json, Json]]
+    behind: Sequence[Port]
     comment: str = ""
     risks: Sequence[str] = ()
 
 
-def websites(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
-    """Each website, then all workloads as the system behind it; nothing when there is no website."""
-    sites: dict[str, _Site] = {}
-    for site in list(_public(around)) or list(_inside(workloads)):  # several Ingresses may share one name
-        known = sites.get(site.name)
-        if known:
-            sites[site.name] = replace(known, behind=[*known.behind, *site.behind], risks=[*known.risks, *site.risks])
-        else:
-            sites[site.name] = site
-    ports: dict[Workload, int] = {}
-    for site in sites.values():
-        serving = [
-            (one, _target(one, port)) for service, port in site.behind for one in workloads if service in one.services
-        ]
-        ports |= dict(serving)
-        if names := list(dict.fromkeys(one.name for one, _ in serving)):
-            what = f"a website at {site.entry['url']}, served by {', '.join(names)}"
-            comments = {"url": site.comment or _ANY_PAGE, "workloads": "add those behind it that answer its requests"}
-            risks = list(dict.fromkeys(site.risks))
-            yield Found("web", site.name, what, {**site.entry, "workloads": names}, risks, comments=comments)
-    for one in workloads if ports else ():
-        yield _workload(one, ports.get(one))
+def websites(around: Namespace, programs: Sequence[Workload]) -> Iterator[Found]:
+    """Each website, then the workloads that serve one or speak gRPC."""
+    serving: dict[str, list[Workload]] = {}
+    for one in programs:
+        for service in one.services:
+            serving.setdefault(service["metadata"]["name"], []).append(one)
+    public = [*_routed(around, serving), *_balanced(around, serving)]
+    described: dict[str, Found] = {}
+    for site in public or _inside(around, serving):
+        behind = list(dict.fromkeys(one for service, _ in site.behind for one in serving[service["metadata"]["name"]]))
+        names = []
+        while behind:  # those of one kind are one entry
+            group = merged(behind)
+            behind = [one for one in behind[1:] if one not in group.others]
+            names.append(name := site.behind[0][0]["metadata"]["name"] if group.others else group.name)
+            ports = [one for one in site.behind if one[0] in group.services]
+            described.setdefault(name, replace(_serving(group, ports), name=name))
+        yield _website(site, names, described[names[0]].entry)
+    yield from described.values()
+    covered = {name for found in described.values() for one in found.covers for name in one.names}
+    yield from filter(None, (_speaking_grpc(one) for one in programs if one.name not in covered))
 
 
-def _public(around: Namespace) -> Iterator[_Site]:
-    """Websites that an Ingress exposes."""
-    services = {service["metadata"]["name"]: service for service in around.all("services")}
-    for ingress in around.all("ingresses"):
-        spec, status = ingress["spec"], ingress.get("status", {}).get("loadBalancer", {}).get("ingress") or [{}]
-        secured = {host for one in spec.get("tls") or [] for host in one.get("hosts") or []}
-        address = status[0].get("ip") or status[0].get("hostname") or ""
-        unserved = without_controller(ingress, around.classes, around.controllers)
+def _website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Found:
+    entry, comments = dict(site.entry), {"url": site.comment or _ANY_PAGE}
+    if page := entry.get("page"):
+        own = server.get("health", "") if "health_port" not in server else ""
+        entry["page"], comments["page"] = own if page.endswith("/") and own.startswith(page) else page, _ITS_PATH
+    what = f"a website at {entry['url']}{entry.get('page', '')}, served by {', '.join(names)}"
+    return Found("web", site.name, what, {**entry, "workloads": list(names)}, site.risks, comments=comments)
+
+
+def _routed(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
+    """A site for each backend of each host: a page tells only of the workload to which it is routed."""
+    services, paths = around.index("services").by_name, dict[tuple[str, str], list[Route]]()
+    for route in sorted(around.routes, key=lambda one: (len(one.path), not one.secure)):
+        if route.service in serving and not _is_grpc(serving[route.service][0], _port(services[route.service], route)):
+            paths.setdefault((route.host, route.path), []).append(route)
+    asked: dict[str, list[set[str]]] = {}
+    for (host, path), routes in paths.items():
+        first, names = routes[0], {one.service: one for one in routes}
+        if any(names.keys() <= known for known in asked.setdefault(host, [])):
+            continue
+        asked[host].append(set(names))
+        behind = [(services[name], _port(services[name], route)) for name, route in names.items()]
+        unserved = first.kind == "Ingress" and without_controller(first.body, around.classes, around.controllers)
         risks = [f"{unserved} (WB-101)"] if unserved else []
-        for rule in spec.get("rules") or []:
-            host, paths = rule.get("host", ""), (rule.get("http") or {}).get("paths") or []
-            asked = [path["backend"]["service"] for path in paths if "service" in path["backend"]]
-            known = [(services[one["name"]], one.get("port", {})) for one in asked if one["name"] in services]
-            behind = [(service, _port(service, meant)) for service, meant in known]
-            if not behind:
-                continue
-            entry = {"url": f"{'https' if host in secured else 'http'}://{host}"}
-            if host and "*" not in host and (address or around.entrance):
-                yield _Site(host, {**entry, **({"address": address} if address else {})}, behind, risks=risks)
-            else:  # the host's address is unknown, so fall back to the Service
-                comment = (
-                    f"customers come through the Ingress {ingress['metadata']['name']}: put in its url and address"
-                )
-                yield _Site(f"{ingress['metadata']['name']} site", _inner(*behind[0]), behind, comment, risks)
+        more = f" {path.strip('/').replace('/', ' ') or first.service}" if asked[host][1:] else ""
+        known = first.address or around.entrance or first.kind != "Ingress"
+        if (public := host or first.address) and "*" not in public and known:
+            yield _Site(public + more, _public(first) | ({"page": path} if path != "/" else {}), behind, "", risks)
+        else:  # its address is unknown, so the Service is asked
+            comment = f"customers come through {first.source}: put in its url and address"
+            yield _Site(f"{first.body['metadata']['name']}{more} site", _inner(*behind[0]), behind, comment, risks)
 
 
-def _inside(workloads: Sequence[Workload]) -> Iterator[_Site]:
-    """Websites that only a Service exposes."""
-    for one in workloads:
-        spoken = [
-            (service, port)
-            for service in one.balanced
-            for port in service["spec"].get("ports", [])
-            if _speaks_http(one, port)
-        ]
-        if spoken:
-            yield _Site(f"{one.name} site", _inner(*spoken[0]), spoken[:1])
+def _public(route: Route) -> dict[str, str]:
+    port = f":{route.public_port}" if route.public_port else ""
+    url = f"{'https' if route.secure else 'http'}://{route.host or bracketed(route.address)}{port}"
+    return {"url": url} | ({"address": bracketed(route.address) + port} if route.host and route.address else {})
 
 
-def _inner(service: Json, port: Json) -> Mapping[str, str]:
-    number = port["port"]
-    return {"url": f"http://{service['metadata']['name']}{'' if number == 80 else f':{number}'}"}  # 80 is that of HTTP
+def _balanced(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
+    """Services with a load balancer, other than that of the routes' own controller."""
+    taken = {word for one in around.routes for word in (one.address, one.service)}
+    for service, port in _with_pages(around, serving):
+        name, address = service["metadata"]["name"], balancer_of(service)
+        if address and taken.isdisjoint((name, address)):
+            yield _Site(f"{name} site", _inner(service, port, bracketed(address)), [(service, port)])
 
 
-def _port(service: Json, wanted: Json) -> Json:
-    """The port of a Service that is meant by its number or its name, else the first."""
+def _inside(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
+    """Websites that only a Service exposes; one for each workload."""
+    asked: set[Workload] = set()
+    for service, port in _with_pages(around, serving):
+        name = service["metadata"]["name"]
+        if not asked.issuperset(behind := serving[name]):
+            asked.update(behind)
+            yield _Site(f"{name if behind[1:] else behind[0].name} site", _inner(service, port), [(service, port)])
+
+
+def _with_pages(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[Port]:
+    """The first such port of each Service; those with the most workloads first, headless ones last."""
+    services = [one for one in around.all("services") if one["metadata"]["name"] in serving]
+    for service in sorted(services, key=lambda one: (_is_headless(one), -len(serving[one["metadata"]["name"]]))):
+        one, ports = serving[service["metadata"]["name"]][0], service["spec"].get("ports", [])
+        pages = [port for port in ports if _has_pages(one, port)]
+        # Volumes and a protocol of its own: a store, whose HTTP port is for its administrators.
+        others = [port for port in ports if port not in pages and not pattern("web.no_pages").search(_said(one, port))]
+        if pages and not (one.is_stateful and others):
+            yield service, pages[0]
+
+
+def _is_headless(service: Json) -> bool:
+    return bool(service["spec"].get("clusterIP") == "None")
+
+
+def _inner(service: Json, port: Json, host: str = "") -> Mapping[str, str]:
+    secure = port["port"] == 443 or "https" in f"{port.get('name')} {port.get('appProtocol')}"
+    number = "" if port["port"] == (443 if secure else 80) else f":{port['port']}"
+    return {"url": f"{'https' if secure else 'http'}://{host or service['metadata']['name']}{number}"}
+
+
+def _port(service: Json, route: Route) -> Json:
+    """The port of a Service that a route means, else the first."""
     ports: Sequence[Json] = service["spec"].get("ports") or [{"port": 80}]
-    meant = (wanted.get("number", wanted.get("port")), wanted.get("name"))
-    return next((one for one in ports if one["port"] == meant[0] or one.get("name", "") == meant[1]), ports[0])
+    found = (one for key in ("port", "name", "targetPort") for one in ports if one.get(key) == route.port)
+    return next(found, ports[0])
 
 
-def _target(one: Workload, port: Json) -> int:
-    """The container port behind this Service port."""
-    named: dict[str, int] = {
-        entry.get("name", ""): entry["containerPort"] for part in one.containers for entry in part.get("ports", [])
-    }
-    target = port.get("targetPort") or port["port"]
-    return named.get(target, int(port["port"])) if isinstance(target, str) else int(target)
+def _said(one: Workload, port: Json) -> str:
+    """What the Service and the container call a port."""
+    own = [its for part in one.containers for its in part.get("ports", []) if its["containerPort"] == one.target(port)]
+    return " ".join(filter(None, (port.get("appProtocol"), *(its.get("name") for its in (port, *own)))))
 
 
-def _speaks_http(one: Workload, port: Json) -> bool:
-    said = str(port.get("appProtocol") or port.get("name") or "")
-    return said.startswith("http") or port["port"] in _HTTP_PORTS or bool(_health(one, _target(one, port)))
+def _has_pages(one: Workload, port: Json) -> bool:
+    said = _said(one, port)
+    if pattern("web.no_pages").search(said) or _is_grpc(one, port):
+        return False
+    usual = port["port"] in hint("web.usual_ports") or _health(one, one.target(port))[1] == one.target(port)
+    return usual or any(map(pattern("web.pages").search, said.split()))
 
 
-def _health(one: Workload, port: int) -> str:
-    """The path of the readiness or liveness probe on this port, if any."""
-    for kind in ("readinessProbe", "livenessProbe"):
-        for part in one.containers:
-            asked = part.get(kind, {}).get("httpGet") or {}
-            if asked and port == _target(one, {"port": 0, "targetPort": asked["port"]}):
-                return str(asked.get("path", "/"))
-    return ""
+def _is_grpc(one: Workload, port: Json) -> bool:
+    return "grpc" in _said(one, port) or one.target(port) == _grpc_probe(one)
 
 
-def _workload(one: Workload, port: int | None) -> Found:
-    """Describes a workload; risks are reported only if it serves a website, at `port`."""
-    container = next((part for part in one.containers if port in _ports(part)), one.containers[0])
-    listens = port or next(iter(_ports(container)), 0)
-    entry = one.entry(container)
-    entry |= one.reached(listens) | {
-        key: value for key, value in {"port": listens, "health": _health(one, listens)}.items() if value
-    }
-    steered, comments, risks = _autoscaler(one)
+def _grpc_probe(one: Workload) -> int:
+    probes = (part.get(kind, {}) for part in one.containers for kind in ("readinessProbe", "livenessProbe"))
+    return next((int(probe["grpc"]["port"]) for probe in probes if "grpc" in probe), 0)
+
+
+def _health(one: Workload, port: int) -> tuple[str, int]:
+    """Path and port of a plain HTTP probe of the container that has this port; one on that port is preferred."""
+    probes = [_container(one, port).get(kind, {}).get("httpGet") for kind in ("readinessProbe", "livenessProbe")]
+    plain = [probe for probe in probes if probe and probe.get("scheme", "HTTP") == "HTTP"]
+    found = [(str(probe.get("path", "/")), one.target({"port": 0, "targetPort": probe["port"]})) for probe in plain]
+    return min(found, key=lambda probe: probe[1] != port, default=("", 0))
+
+
+def _container(one: Workload, port: int) -> Json:
+    has_it = (part for part in one.containers if any(its["containerPort"] == port for its in part.get("ports", [])))
+    return next(has_it, one.containers[0])
+
+
+def _serving(one: Workload, ports: Sequence[Port]) -> Found:
+    port = one.target(ports[0][1])
+    container, (health, health_port) = _container(one, port), _health(one, port)
+    services = list({service["metadata"]["name"]: service for service, _ in ports}.values())
+    entry = one.entry(container) | one.reached(port, services) | {"port": port}
+    entry |= ({"health": health} if health else {}) | (
+        {"health_port": health_port} if health_port not in (0, port) else {}
+    )
+    steered, comments, blind = _autoscaler(one)
     entry = {key: value for key, value in entry.items() if not (steered and key == "replicas")} | steered
-    if port:
-        risks = [*one.risks(container, _ENDANGERED), *risks]
+    risks = [*one.risks(container, _ENDANGERED), *blind]
+    for service in services:
+        name = service["metadata"]["name"]
         risks += [
-            f"the Service {service['metadata']['name']} also leads to pod {pod}, which is no replica (WB-101)"
-            for service in one.balanced
+            f"the Service {name} also leads to pod {pod}, which is no replica (WB-101)"
             for pod in one.strangers(service)
         ]
-        if "tcpSocket" in container.get("readinessProbe", {}):
-            risks.append("the readiness probe is a tcpSocket: a hung pod passes it (WB-105)")
-        if one.kind == "Deployment" and (gap := gap_in_rollout(one.body)):
-            risks.append(f"a rollout stops every pod before it starts new ones: {gap} (WB-104)")
-    what = f"a workload with {one.size} replica{'s' if one.size > 1 else ''}"
-    return Found("workloads", one.name, what, entry, risks if port else [], comments=comments)
+    if "tcpSocket" in container.get("readinessProbe", {}):
+        risks.append("the readiness probe is a tcpSocket: a hung pod passes it (WB-105)")
+    if (one.kind == "Deployment" or one.size > 1) and all(gaps := [gap_in_rollout(part.body) for part in one.parts]):
+        risks.append(f"a rollout stops every pod before it starts new ones: {gaps[0]} (WB-104)")
+    return Found("workloads", one.name, _what(one), entry, risks, (), comments, [one], one.shut_out(port))
 
 
-def _ports(container: Json) -> Sequence[int]:
-    return [entry["containerPort"] for entry in container.get("ports", [])]
+def _speaking_grpc(one: Workload) -> Found | None:
+    ports = [(service, port) for service in one.balanced for port in service["spec"].get("ports", [])]
+    for service, port in (pair for pair in ports if _is_grpc(one, pair[1])):
+        number = one.target(port)
+        entry = one.entry(_container(one, number)) | one.reached(number, [service]) | {"port": number, "grpc": number}
+        return Found(
+            "workloads",
+            one.name,
+            f"{_what(one)}, which speaks gRPC; only your own features can try it",
+            entry,
+            covers=[one],
+        )
+    return None
+
+
+def _what(one: Workload) -> str:
+    kind = f"{len(one.parts)} {one.kind}s" if one.others else f"a {one.kind}"
+    return f"{kind} with {one.size} replica{'s' if one.size > 1 else ''}"
 
 
 def _autoscaler(one: Workload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
     """The workload's HPA as profile keys, comments on them, and the risk of missing metrics."""
     for body in one.around.all("horizontalpodautoscalers"):
         spec, aim = body["spec"], body["spec"]["scaleTargetRef"]
-        if (aim["kind"], aim["name"]) != (one.kind, one.name):
+        if aim["kind"] != one.kind or aim["name"] not in one.names:
             continue
+        if one.others:
+            return {"replicas": {"at_least": len(one.parts)}}, {"replicas": "an HPA decides it"}, []
         name, least = body["metadata"]["name"], spec.get("minReplicas", 1)
         wanted = {
             metric["resource"]["name"]: metric["resource"]["target"]

@@ -5,22 +5,20 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
 from holdfast.clusters.delivery import AWAKE_SIZE
+from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.kube import Json
+from holdfast.discovery.sources import Sources
+from holdfast.kube import Json, policies
 from holdfast.kube.selectors import selects
 from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
-_OWNERS = {"Deployment": "ReplicaSet"}  # of the pods, where it is not the workload itself
-_CONTROLLERS = {_OWNERS.get(kind, kind) for kind in _KINDS.values()}
-# Companion programs that may be named after a store or listen on its port, but are not one.
-_HELPERS = re.compile(r"exporter|bouncer|pgpool|proxy|admin|operator|backup|insight|commander|postgrest")
-COPYING = ("replica", "slave")  # label and variable values that mark a replica
+_NO_WORKLOADS = {*_KINDS.values(), "ReplicaSet", "Job", "Node"}  # as owners of pods
 _PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
 
 
@@ -35,6 +33,8 @@ class Found:
     risks: Sequence[str] = ()  # each with the promises that it endangers
     unseen: Sequence[str] = ()  # what cannot be checked without a run or a password
     comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
+    covers: Sequence[Workload] = ()  # the workloads that it accounts for, its poolers among them
+    shut_out: Sequence[str] = ()  # NetworkPolicies that keep the observer out, each with the remedy
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +55,24 @@ class Workload:
     around: Namespace
     kind: str
     body: Json
+    others: Sequence[Workload] = ()  # of its kind, which are one with it: further members, or versions
+
+    @property
+    def parts(self) -> list[Workload]:
+        return [self, *self.others]
+
+    @property
+    def names(self) -> list[str]:
+        return [one.name for one in self.parts]
+
+    @property
+    def owner(self) -> str:
+        """<Kind>/<name> of the custom resource that owns it; empty when none does."""
+        return "".join(f"{one['kind']}/{one['name']}" for one in self.body["metadata"].get("ownerReferences", [])[:1])
+
+    @property
+    def is_stateful(self) -> bool:
+        return bool(self.body["spec"].get("volumeClaimTemplates"))
 
     @property
     def name(self) -> str:
@@ -70,7 +88,7 @@ class Workload:
         """Its desired replicas; the original count if holdfast has scaled it to zero."""
         awake = (self.body["metadata"].get("annotations") or {}).get(AWAKE_SIZE)
         everywhere = self.body.get("status", {}).get("desiredNumberScheduled", 1)  # of a DaemonSet
-        return int(awake or self.body["spec"].get("replicas", everywhere))
+        return int(awake or self.body["spec"].get("replicas", everywhere)) + sum(one.size for one in self.others)
 
     @property
     def template(self) -> Json:
@@ -89,26 +107,35 @@ class Workload:
     @cached_property
     def pods(self) -> Sequence[Json]:
         """Its pods, except finished and terminating ones."""
-        owner, selector = _OWNERS.get(self.kind, self.kind), self.body["spec"]["selector"]
-        return [
+        owners = {(self.kind, self.name)}
+        own = [
             pod
-            for pod in self.around.all("pods")
-            if selects(selector, pod["metadata"].get("labels") or {})
-            and any(one["kind"] == owner for one in pod["metadata"].get("ownerReferences", []))
-            and not is_finished(pod)
-            and "deletionTimestamp" not in pod["metadata"]
+            for pod in self.around.index("pods").selected(self.body["spec"]["selector"])
+            if any(one[0] == "ReplicaSet" or one in owners for one in _owners(pod)) and _lives(pod)
         ]
+        return [*own, *(pod for one in self.others for pod in one.pods)]
 
     @cached_property
     def services(self) -> Sequence[Json]:
-        """The Services that select its pods, ignoring role labels, which are set at run time."""
-        found = []
-        for service in self.around.all("services"):
-            selector = service["spec"].get("selector") or {}
-            lasting = {key: value for key, value in selector.items() if not is_role(key)}
-            if lasting and lasting.items() <= self.labels.items():
-                found.append(service)
-        return found
+        """The Services that select its pods, ignoring labels that are set at run time."""
+        labels = [one.labels.items() for one in self.parts]
+        return [service for service, lasting in self.around.selectors if any(lasting <= one for one in labels)]
+
+    def services_for(self, role: str) -> list[Json]:
+        """Those that select only the pods that are "leading", or only those that are "copying"."""
+        fits = pattern(f"any.{role}").fullmatch
+        return [one for one in self.services if any(is_role(k) and fits(v) for k, v in one["spec"]["selector"].items())]
+
+    def target(self, port: Json) -> int:
+        """The container port behind a port of a Service."""
+        named = {one.get("name", ""): one["containerPort"] for part in self.containers for one in part.get("ports", [])}
+        target = port.get("targetPort") or port["port"]
+        return int(named.get(target) or port["port"]) if isinstance(target, str) else int(target)
+
+    def leading_to(self, port: int) -> list[Json]:
+        """Its Services with a cluster IP that lead to this port; the first headless one if there is none."""
+        found = [one for one in self.services if any(self.target(its) == port for its in one["spec"].get("ports", []))]
+        return [one for one in found if one["spec"].get("clusterIP") != "None"] or found[:1]
 
     @property
     def balanced(self) -> Sequence[Json]:
@@ -117,9 +144,11 @@ class Workload:
 
     def entry(self, container: Json, usual_port: int = 0) -> dict[str, Any]:
         """The profile keys that identify it and this container; the port only if it is not the usual one."""
-        found: dict[str, Any] = {self.kind.lower(): self.name}
-        if self.size != 1:
-            found["replicas"] = self.size
+        found: dict[str, Any] = {self.kind.lower(): self.names if self.others else self.name}
+        if self.kind not in _KINDS.values():
+            found = {"owner": f"{self.kind}/{self.name}"}
+        if self.size != 1 or self.kind == "DaemonSet":  # nodes come and go
+            found["replicas"] = {"at_least": 1} if self.kind == "DaemonSet" else self.size
         if container["name"] != self.containers[0]["name"]:
             found["container"] = container["name"]
         if usual_port and (port := port_of(container, usual_port)) != usual_port:
@@ -127,11 +156,12 @@ class Workload:
         return found
 
     def reached(self, port: int, services: Sequence[Json] | None = None) -> dict[str, Any]:
-        """The profile's `service` key for these Services (default: `balanced`), with ports that differ from `port`."""
+        """The profile's `service` key for these Services (default: those to `port`), with ports that differ from it."""
         told = []
-        for service in self.balanced if services is None else services:
-            ports = [int(one["port"]) for one in service["spec"].get("ports", [])]
-            more = f":{','.join(map(str, ports))}" if ports and ports != [port] else ""
+        for service in self.leading_to(port) if services is None else services:
+            ports = service["spec"].get("ports", [])
+            numbers = [int(one["port"]) for one in [one for one in ports if self.target(one) == port] or ports]
+            more = f":{','.join(map(str, numbers))}" if numbers and numbers != [port] else ""
             told.append(f"{service['metadata']['name']}{more}")
         return {"service": told if len(told) > 1 else told[0]} if told else {}
 
@@ -142,55 +172,65 @@ class Workload:
         `other` port is something else, whatever it is called.
         """
         for container in self.containers:
-            image = str(container.get("image", "")).rpartition("/")[2].partition("@")[0].partition(":")[0]
-            words = " ".join([image, container["name"], *container.get("command", []), *container.get("args", [])])
+            words = f"{program_of(container)} {self.sources(container).command}"
             ports = [one["containerPort"] for one in container.get("ports", [])]
-            known = port in ports or (names.search(words) and other not in ports)
-            if known and not _HELPERS.search(f"{image} {container['name']}"):
+            known = port in ports or (names.search(words.replace("\n", " ")) and other not in ports)
+            if known and not pattern("any.helpers").search(program_of(container)):
                 return dict(container)
         return None
 
     def is_replica_only(self, container: Json) -> bool:
         """Whether it is configured as a replica of another workload, as in some Helm charts."""
-        modes = [value for name, value in self.settings(container).items() if name.endswith("REPLICATION_MODE")]
-        return any(mode in COPYING for mode in modes)
+        settings = self.settings(container)
+        modes = [settings[name] for name in filter(pattern("any.replication_mode").fullmatch, settings)]
+        return any(map(pattern("any.copying").fullmatch, modes))
+
+    def sources(self, container: Json) -> Sources:
+        return Sources(self.around, self.template, container)
 
     def settings(self, container: Json) -> Mapping[str, str]:
         """The variables of a container whose values are no secret."""
-        found: dict[str, str] = {}
-        for source in container.get("envFrom", []):
-            found |= self._config_map(source.get("configMapRef", {}).get("name", ""))
-        for variable in container.get("env", []):
-            reference = variable.get("valueFrom", {}).get("configMapKeyRef", {})
-            kept = self._config_map(reference.get("name", "")).get(reference.get("key", ""), "")
-            found[variable["name"]] = str(variable.get("value") or kept)
-        return found
+        return self.sources(container).settings
 
     def text(self, container: Json) -> str:
-        """Its command, and the files that it reads from ConfigMaps."""
-        mounted = {one["name"] for one in container.get("volumeMounts", [])}
-        kept = [one for one in self.template.get("volumes", []) if one["name"] in mounted and "configMap" in one]
-        files = [text for one in kept for text in self._config_map(one["configMap"].get("name", "")).values()]
-        return "\n".join([" ".join([*container.get("command", []), *container.get("args", [])]), *files])
+        """Its image and command, its variables as NAME=value, and the files that it or an init container reads."""
+        own, early = self.sources(container), map(self.sources, self.template.get("initContainers", []))
+        variables = (f"{name}={value}" for name, value in own.settings.items())
+        files = dict.fromkeys(one.files for one in (*early, own))
+        return "\n".join([program_of(container), *variables, *files, own.command])
 
-    def password(self, container: Json, names: re.Pattern[str]) -> tuple[str, str]:
-        """<secret>/<key> behind the first variable of such a name, and that name; both empty when there is none."""
-        for variable in sorted(container.get("env", []), key=lambda one: "SUPER" not in one["name"]):
-            name, reference = variable["name"].removesuffix("_FILE"), variable.get("valueFrom", {}).get("secretKeyRef")
-            if names.fullmatch(name) and reference:
-                return f"{reference['name']}/{reference['key']}", name
-            if names.fullmatch(name) and (place := self._behind(container, str(variable.get("value", "")))):
-                return place, name
-        return "", ""
+    def password(self, container: Json, names: Sequence[str]) -> tuple[str, str]:
+        """See `Sources.credential`. An init container may get it in its place, and write a file."""
+        early = [self.sources(one).credential(names) for one in self.template.get("initContainers", [])]
+        found = [self.sources(container).credential(names), *(one for one in early if "/" in one[0])]
+        return next((one for one in found if one[0]), ("", ""))
+
+    def kinship(self, other: Workload) -> int:
+        """How much speaks for both belonging to one installation: owner, name, labels, or that it names the other."""
+        shared = [
+            key for key, _ in self.labels.items() & other.labels.items() if pattern("any.release_labels").fullmatch(key)
+        ]
+        names = "|".join(re.escape(one["metadata"]["name"]) for one in (other.body, *other.services))
+        said = re.search(rf"(?<![\w-])({names})(-\d+)?(?![\w-])", "\n".join(map(self.text, self.containers)))
+        return 4 * bool(said) + 4 * bool(self.owner and self.owner == other.owner) + len(shared)
+
+    def shut_out(self, *ports: int) -> list[str]:
+        """The NetworkPolicies that keep the observer from these ports, with the remedy."""
+        there = self.around.all("networkpolicies")
+        labels = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels] if there else []
+        return list(
+            dict.fromkeys(filter(None, (policies.shut_out(self.around.name, there, one, ports) for one in labels)))
+        )
 
     def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[str]:
-        """What it lacks to stay available through pod loss, node loss and rollouts."""
-        if self.size == 1:
+        """What it lacks to stay available through pod loss, node loss and rollouts, where a promise is at risk."""
+        if self.size == 1 and endangered.spare:
             yield f"there is only one replica, so nothing can take over ({endangered.spare})"
         if "readinessProbe" not in container:
             yield f"no readiness probe: pods get requests before they can answer ({endangered.readiness})"
-        if self.size > 1:
+        if self.size > 1 and endangered.budget:
             yield from (f"{text} ({endangered.budget})" for text in self._budget_risks())
+        if self.size > 1 and endangered.machines:
             yield from self.crowded(self.size - 1, endangered.machines)
         if endangered.volume and not self._has_lasting_volume(container):
             yield f"the data is not on a volume: it is gone with the pod ({endangered.volume})"
@@ -206,34 +246,18 @@ class Workload:
         """Running pods outside any workload, such as a Job's, that the Service also selects."""
         return [
             pod["metadata"]["name"]
-            for pod in self.around.all("pods")
-            if service["spec"]["selector"].items() <= (pod["metadata"].get("labels") or {}).items()
-            and not any(one["kind"] in _CONTROLLERS for one in pod["metadata"].get("ownerReferences", []))
-            and not is_finished(pod)
+            for pod in self.around.index("pods").selected({"matchLabels": service["spec"]["selector"]})
+            if {kind for kind, _ in _owners(pod)} <= {"Job"} and not is_finished(pod)
         ]
 
     def volume(self, container: Json) -> dict[str, Any]:
         """The volume of each pod, as a profile says it; empty when the workload makes none for them."""
         paths = {one["name"]: one["mountPath"] for one in container.get("volumeMounts", [])}
-        for claim in self.body["spec"].get("volumeClaimTemplates", []):
+        for claim in () if self.others else self.body["spec"].get("volumeClaimTemplates", []):
             name, size = claim["metadata"]["name"], claim["spec"]["resources"]["requests"]["storage"]
             if name in paths:
                 return {"volume": {"claim": name, "size": size, "path": paths[name]}}
         return {}
-
-    def _config_map(self, name: str) -> Mapping[str, str]:
-        maps = self.around.all("configmaps") if name else ()
-        return next((one.get("data") or {} for one in maps if one["metadata"]["name"] == name), {})
-
-    def _behind(self, container: Json, file: str) -> str:
-        """<secret>/<key> of a file in a mounted Secret."""
-        secrets = {one["name"]: one["secret"] for one in self.template.get("volumes", []) if "secret" in one}
-        for mount in container.get("volumeMounts", []):
-            if mount["name"] in secrets and file.startswith(f"{mount['mountPath'].rstrip('/')}/"):
-                secret, path = secrets[mount["name"]], file.removeprefix(mount["mountPath"].rstrip("/")).strip("/")
-                keys = {one["path"]: one["key"] for one in secret.get("items", [])}
-                return f"{secret['secretName']}/{keys.get(path, path)}"
-        return ""
 
     def _budget_risks(self) -> Iterator[str]:
         """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
@@ -262,15 +286,55 @@ class Workload:
 def workloads(around: Namespace) -> list[Workload]:
     """Every workload in the namespace with at least one replica."""
     found = [Workload(around, kind, body) for plural, kind in _KINDS.items() for body in around.all(plural)]
-    return [one for one in found if one.size]
+    return [one for one in (*found, *_of_other_owners(around)) if one.size]
+
+
+def _of_other_owners(around: Namespace) -> Iterator[Workload]:
+    """Custom resources that own ReplicaSets or pods, each as if it were a Deployment."""
+    owned: dict[tuple[str, str], list[Json]] = {}
+    for body in (*around.all("replicasets"), *filter(_lives, around.all("pods"))):
+        for owner in (one for one in _owners(body) if one[0] not in _NO_WORKLOADS):
+            owned.setdefault(owner, []).append(body)
+    for (kind, name), bodies in owned.items():
+        sets = sorted((one["spec"] for one in bodies if "template" in one["spec"]), key=lambda one: -one["replicas"])
+        first = sets[0]["template"] if sets else bodies[0]
+        every = [one["metadata"].get("labels") or {} for one in ([first] if sets else bodies)]
+        labels = {key: value for key, value in every[0].items() if all(one.get(key) == value for one in every)}
+        selector = {"matchLabels": {key: value for key, value in labels.items() if "hash" not in key}}
+        template = {"metadata": {"labels": labels}, "spec": first["spec"]}
+        size = sum(one["replicas"] for one in sets) if sets else len(bodies)
+        spec = {"replicas": size, "selector": selector, "template": template}
+        yield Workload(around, kind, {"metadata": {"name": name}, "spec": spec})
+
+
+def merged(several: Sequence[Workload]) -> Workload:
+    """As one; those of another kind than the first, which a profile cannot name beside it, are left out."""
+    first = several[0]
+    others = [one for one in several[1:] if one.kind == first.kind in ("Deployment", "StatefulSet")]
+    return replace(first, others=others) if others else first
+
+
+def nearest(one: Workload, candidates: Sequence[Workload]) -> Workload | None:
+    """The one to which it belongs, if anything says so or there is no other."""
+    best = max(candidates, key=one.kinship, default=None)
+    return best if best and (len(candidates) == 1 or one.kinship(best)) else None
+
+
+def program_of(container: Json) -> str:
+    """The name of its image, then its own."""
+    image = str(container.get("image", "")).rpartition("/")[2].partition("@")[0].partition(":")[0]
+    return f"{image} {container['name']}"
+
+
+def _owners(body: Json) -> list[tuple[str, str]]:
+    return [(one["kind"], one["name"]) for one in body["metadata"].get("ownerReferences", [])]
+
+
+def _lives(pod: Json) -> bool:
+    return not is_finished(pod) and "deletionTimestamp" not in pod["metadata"]
 
 
 def port_of(container: Json, usual: int) -> int:
     """The port on which a container listens: the usual one, unless it names only others."""
     named = [int(one["containerPort"]) for one in container.get("ports", [])]
     return usual if usual in named or not named else named[0]
-
-
-def is_role(label: str) -> bool:
-    """Whether it is a role label, which a store's manager sets at run time."""
-    return label.lower().endswith("role")

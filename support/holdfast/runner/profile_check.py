@@ -1,45 +1,52 @@
-"""`holdfast profile check`: what a run with a profile would find, do and hit. Nothing is changed."""
+"""`holdfast profile check`: what a run with a profile would find, do and hit. This part only reads."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from copy import deepcopy
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from functools import partial
-from typing import Any
+from functools import cache, partial
+from typing import Any, TypeVar
 
-from holdfast.base import catalogue
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.base.waiting import Unknown
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.delivery import is_asleep
 from holdfast.clusters.systems import living_in
-from holdfast.discovery.namespace import at_once
+from holdfast.discovery.namespace import at_once, listed
 from holdfast.faults.crashes.ephemeral import right_for
-from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.kube import ApiError, Cluster, NotFound, Unreachable, policies
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.rbac import lacking
+from holdfast.kube.snapshot import Snapshot
+from holdfast.kube.workloads import is_finished, names_of_owners
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
-from holdfast.profiles.names import GENERAL
+from holdfast.profiles.stores import Server
+from holdfast.profiles.subject import about
 from holdfast.runner import rbac
 from holdfast.runner.equipment import guards_of
 from holdfast.runner.lifecycle import refuse_absent_system
 from holdfast.runner.needs import Needs
-from holdfast.runner.subjects import for_every_subject, subject_of
-from holdfast.runner.tags import needs, promise_ids, waived
-from holdfast.scenario.installation import ingresses_by_node
+from holdfast.runner.subjects import subjects_of
+from holdfast.runner.tags import Tag, needs, promise_ids, waived
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.workloads import Parts, PartState
 
-_WITHIN_S = 7.0  # seconds, of the ten that are promised: starting and signing in take the others on a slow machine
-_STAGE_S = 2.0  # for what is asked at once: who does not answer by then is named, and does not hold up the rest
+_WITHIN_S = 60.0  # seconds after which a cluster counts as not answering; one that is well takes a few
+_STAGE_S = 20.0  # for what is asked at once: who does not answer by then is named, and does not hold up the rest
+# Each is listed once, however many workloads there are.
+_LISTED = (
+    *("pods", "deployments", "statefulsets", "replicasets", "services", "endpointslices"),
+    *("horizontalpodautoscalers", "networkpolicies"),
+)
+_NAMED, _BY_EXEC = 8, {"needs.freezing"}  # subjects of one feature that are told apart
+_PLACES = ("secret", "password", "user_from", "database_from", "certificate", "key")  # keys that name a Secret
 _TRIED = "needs.network_policies"  # a run finds it out by connections between pods of its own
 _BREAKING, _OF_MACHINES = {"disruptive", "destructive"}, {"needs.node_power", "needs.node_network"}
 
+T = TypeVar("T")
 Question = Callable[[], Sequence[str]]  # what is wrong, each in a sentence
 Scenario = tuple[str, set[str]]  # capability and tags
 
@@ -52,19 +59,24 @@ class Checked:
     asleep: str  # what wakes it, where the suite itself has switched it off; empty: it is awake
     differences: Sequence[str]
     chosen: Sequence[Scenario]  # those that would run
-    skipped: Mapping[str, Sequence[str]]  # reason -> promises of the scenarios that would not
+    skipped: Mapping[str, Sequence[str]]  # reason -> the promises of each scenario that would not
     hit: Sequence[str]  # whom the run would hit
     refusals: Sequence[Refusal]  # why it would break nothing, or not even begin
     cordoned: bool = False  # whether every instance that it would hit is on a cordoned node
     open: Sequence[str] = ()  # what may still keep a fault from being made, and only a run finds out
+    warnings: Sequence[str] = ()  # NetworkPolicies that keep the observer out, where they are enforced
+    tried: Sequence[str] = ()  # what signing in and asking has shown, or why that was not done
+    profile: Profile | None = None  # as the cluster completes it
 
     @property
     def exit_code(self) -> int:
-        """USAGE when the profile does not fit, MISSING_RIGHT when no run could begin, UNSAFE_TARGET when `cordoned`."""
+        """USAGE: it does not fit; MISSING_RIGHT: no run could begin; NOTHING_RUN; UNSAFE_TARGET: `cordoned`."""
         if self.differences:
             return ExitCode.USAGE
         if any(one.exit_code == ExitCode.MISSING_RIGHT for one in self.refusals):
             return ExitCode.MISSING_RIGHT
+        if not self.chosen:
+            return ExitCode.NOTHING_RUN
         return ExitCode.UNSAFE_TARGET if self.cordoned else ExitCode.OK
 
     def lines(self) -> Iterator[str]:
@@ -73,14 +85,23 @@ class Checked:
         if self.asleep:
             yield f"All of it is asleep: `{self.asleep}` wakes it."
         yield from _listed("Different from the profile:", self.differences)
+        yield from self.tried
+        yield from _listed(
+            "Warning: where NetworkPolicies are enforced, nothing can be judged of these:", self.warnings
+        )
         numbers = Counter(capability for capability, _ in self.chosen)
         yield from _listed(f"{len(self.chosen)} scenarios would run:", [f"{one}: {n}" for one, n in numbers.items()])
-        if not (self.chosen or self.skipped):
-            yield "There are no scenarios for what it promises."
+        if not self.chosen:
+            yield (
+                "Nothing would run."
+                if self.skipped
+                else "Nothing would run: there is no scenario for what it promises."
+            )
         if tried := sum(_TRIED in tags for _, tags in self.chosen):
             yield f"{tried} of them need network policies that are enforced, which only a run can find out."
         for reason, promises in self.skipped.items():
-            yield f"{len(promises)} would be skipped, because {reason}: {', '.join(dict.fromkeys(promises))}"
+            names = dict.fromkeys(name for some in promises for name in some.split(", "))
+            yield f"{len(promises)} would be skipped, because {reason}: {', '.join(names)}"
         yield from _listed("A full run would stop, for a while:", self.hit)
         yield from (f"But: {one}" for one in self.refusals)
         yield from self.open
@@ -95,18 +116,23 @@ def check(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profi
     return checked
 
 
-def _look(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile) -> Checked:
-    refuse_absent_system(cluster, profile, platform)
+def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile) -> Checked:
+    refuse_absent_system(live, profile, platform)
+    home = profile.cluster.namespace
+    lists = at_once({kind: partial(listed, live, kind, home) for kind in _LISTED}, _STAGE_S)
+    for error in (one for one in lists.values() if isinstance(one, Unreachable)):
+        raise error
+    cluster = Snapshot(live, home, {kind: one for kind, one in lists.items() if not isinstance(one, ApiError)})
     found = completed(profile, cluster)
     parts = Parts(cluster, found)
-    states = at_once({word: partial(parts.state, word) for word in found.entries}, _STAGE_S)
-    asleep = is_asleep(cluster, profile.cluster.namespace)
-    ours = living_in(profile.cluster.namespace) if asleep else None
+    states = {word: _or_error(partial(parts.state, word)) for word in found.entries}
+    asleep = is_asleep(cluster, home)
+    ours = living_in(home) if asleep else None
     wrong = {word: _complaints(state, asleep=asleep) for word, state in states.items()}
-    wrong |= at_once(dict(_questions(cluster, found, parts, asleep=asleep)), _STAGE_S)
-    chosen, skipped = _planned(cluster, platform, name, found)
-    tried = {word: states[word] for word in _tried(found, states, chosen)}
-    cordons, everywhere = _cordons(cluster, tried) if any(tags & _BREAKING for _, tags in chosen) else ([], False)
+    wrong |= {what: _or_error(question) for what, question in _questions(cluster, found, parts, asleep=asleep)}
+    chosen, skipped, broken = _planned(cluster, platform, name, found)
+    tried = {word: state for word, state in states.items() if word in broken}
+    cordons, everywhere = _cordons(cluster, tried) if tried else ([], False)
     return Checked(
         present=[word for word in states if not wrong[word]],
         asleep=f"holdfast up {ours.option}" if ours else "",
@@ -116,8 +142,28 @@ def _look(cluster: Cluster, platform: ClusterProvider, name: str, profile: Profi
         hit=list(_hit(tried, chosen)),
         refusals=[*_refusals(cluster, found, chosen), *cordons],
         cordoned=everywhere,
-        open=list(_left_open(cluster, found, tried)) if any(tags & _BREAKING for _, tags in chosen) else [],
+        open=list(_left_open(cluster, found)) if tried else [],
+        warnings=list(_shut_out(cluster, found, states)),
+        profile=found,
     )
+
+
+def _or_error(question: Callable[[], T]) -> T | ApiError:
+    try:
+        return question()
+    except ApiError as error:
+        return error
+
+
+def _shut_out(cluster: Cluster, profile: Profile, states: Mapping[str, PartState | ApiError]) -> Iterator[str]:
+    home = profile.cluster.namespace
+    there = _or_error(partial(cluster.list, "networkpolicies", home))
+    for word, state in states.items():
+        if there and not isinstance(there, ApiError) and isinstance(state, PartState):
+            entry = profile.entry(word)
+            ports = list(filter(None, (entry.port, entry.manager_port if isinstance(entry, Server) else 0)))
+            told = (policies.shut_out(home, there, pod.labels, ports) for pod in state.pods)
+            yield from (f"{word}: {one}" for one in dict.fromkeys(filter(None, told)))
 
 
 def _listed(title: str, lines: Sequence[str]) -> Iterator[str]:
@@ -142,17 +188,19 @@ def _questions(cluster: Cluster, profile: Profile, parts: Parts, *, asleep: bool
     if not asleep:
         addresses = Addresses(cluster, profile, parts)
         yield "the addresses", lambda: [text for one in addresses.read() for text in one.complaints()]
-    for secret in sorted(set(_passwords(profile.model_dump()))):
+    for secret in sorted(
+        set(_passwords({name: one.model_dump() for name, one in profile.stores.items()} | profile.own))
+    ):
         yield f"the Secret of {secret}", partial(_missing_key, cluster, namespace, secret)
     for word, entry in profile.entries.items():
+        if entry.least > 1 and not (asleep or entry.owner or entry.operated):
+            yield f"the pods of {word}", partial(_more_owners, cluster, profile, parts, word)
         if entry.autoscaler:
             name = entry.autoscaler.name
             yield f"the autoscaler of {word}", partial(_missing, cluster, "horizontalpodautoscalers", name, namespace)
     for name, site in profile.web.items():
-        if "." not in site.host:
-            yield f"the way to {name}", partial(_missing, cluster, "services", site.host.partition(":")[0], namespace)
-        elif not site.address:
-            yield f"the way to {name}", partial(_missing_entrance, cluster, name, site.entrance)
+        if site.service:
+            yield f"the way to {name}", partial(_missing, cluster, "services", site.service, namespace)
 
 
 def _passwords(section: Mapping[str, Any]) -> Iterator[str]:
@@ -160,7 +208,7 @@ def _passwords(section: Mapping[str, Any]) -> Iterator[str]:
     for key, value in section.items():
         if isinstance(value, Mapping):
             yield from _passwords(value)
-        elif key in ("secret", "password") and value and isinstance(value, str):
+        elif key in _PLACES and isinstance(value, str) and "/" in value:
             yield value
 
 
@@ -181,49 +229,55 @@ def _missing_key(cluster: Cluster, namespace: str, place: str) -> Sequence[str]:
     return [] if key in keys else [f"the Secret {name} has no key {key}; it has {', '.join(keys) or 'none'}"]
 
 
-def _missing_entrance(cluster: Cluster, name: str, entrance: str) -> Sequence[str]:
-    try:
-        ingresses_by_node(cluster, entrance)
-    except Unknown as error:
-        return [f"the host name of {name} does not resolve; set `address` ({error})"]
-    return []
+def _more_owners(cluster: Cluster, profile: Profile, parts: Parts, word: str) -> Sequence[str]:
+    """Where a selector has the pods that are missing, but they belong to other StatefulSets."""
+    entry = profile.entry(word)
+    pods = cluster.list("pods", profile.cluster.namespace, entry.selector) if entry.statefulset else []
+    owners = sorted({name for pod in pods if not is_finished(pod) for name in names_of_owners(pod, entry.kind)})
+    if set(owners) <= set(entry.names) or len(parts.pods(word)) >= entry.least:
+        return []
+    return [f"the selector of {word} has pods of several StatefulSets: write `statefulset: [{', '.join(owners)}]`"]
 
 
 def _planned(
     cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile
-) -> tuple[list[Scenario], dict[str, list[str]]]:
-    """The scenarios that would run, and reason -> promises of those that would not."""
-    asked, today = Needs(cluster, platform, profile), datetime.now(UTC).date()
-    features = for_every_subject([deepcopy(feature) for _, feature in features_of()], {name: profile})
-    scenarios = [
-        (str(feature.name), {str(tag) for tag in one.effective_tags})
-        for feature in features
-        if not subject_of(feature).missing
-        for one in feature.walk_scenarios()
-    ]
-    wanted = {tag.name: tag for _, tags in scenarios for tag in needs(tags)}
-    if not profile.lacks.network_policies:
-        wanted.pop(_TRIED, None)
-    answers = at_once({word: partial(asked.lacking, [tag]) for word, tag in wanted.items()}, _STAGE_S)
-    chosen: list[Scenario] = []
-    skipped: dict[str, list[str]] = {}
-    for capability, tags in scenarios:
-        absent = [str(answers[word]) for word in sorted(tags & answers.keys()) if answers[word]]
-        if reason := waived(tags, today) or "; ".join(absent):
-            skipped.setdefault(reason, []).extend(promise_ids(tags) or [capability])
-        else:
-            chosen.append((capability, tags))
-    return chosen, skipped
+) -> tuple[list[Scenario], dict[str, list[str]], set[str]]:
+    """The scenarios that would run, reason -> promises of each that would not, and the entries that would be hit."""
+    today, chosen, skipped, hit = datetime.now(UTC).date(), list[Scenario](), dict[str, list[str]](), set[str]()
+    whole = Needs(cluster, platform, profile)
+
+    @cache
+    def of(entry: str) -> Needs:
+        return whole.about(about(profile, entry))
+
+    @cache
+    def lack(entry: str, tag: Tag) -> str:
+        if tag.name == _TRIED and not profile.lacks.network_policies:
+            return ""
+        return str(_or_error(partial(of(entry).lacking, [tag])))
+
+    for file, feature in features_of():
+        scenarios = [{str(tag) for tag in one.effective_tags} for one in feature.walk_scenarios()]
+        plans = [(tags, waived(tags, today), needs(tags), ", ".join(promise_ids(tags))) for tags in scenarios]
+        subjects = [one for one in subjects_of(str(file), {name: profile}) if not one.missing]
+        for subject in subjects:
+            title = f"{feature.name} ({subject})" if subject.named and len(subjects) <= _NAMED else str(feature.name)
+            for tags, reason, wanted, ids in plans:
+                # What takes a command in a pod is asked for the first few subjects only.
+                asked = [tag for tag in wanted if tag.name not in _BY_EXEC or subject in subjects[:_NAMED]]
+                if reason := reason or "; ".join(filter(None, (lack(subject.entry, tag) for tag in asked))):
+                    skipped.setdefault(reason, []).append(ids or title)
+                else:
+                    chosen.append((title, tags))
+                    hit.update(_victims(profile, subject.entry) if tags & _BREAKING else ())
+    return chosen, skipped, hit
 
 
-def _tried(profile: Profile, words: Iterable[str], chosen: Sequence[Scenario]) -> list[str]:
-    """Without the stores in which no general scenario injects a fault, such as one that nothing fails over."""
-    ids = [one for _, tags in chosen if tags & _BREAKING for one in promise_ids(tags)]
-    folders = {catalogue.promises()[one].system for one in ids}
-    if not set(profile.promises) <= set(GENERAL):
-        return list(words)
-    hit = {name for folder in folders & set(GENERAL) for name in profile.section(folder)}
-    return [word for word in words if word in hit or word not in profile.stores]
+def _victims(profile: Profile, subject: str) -> Iterable[str]:
+    """A website's workloads, a store with its companions, or everything."""
+    if subject in profile.web:
+        return profile.web[subject].workloads
+    return [subject, *profile.stores[subject].companions(subject)] if subject else profile.entries
 
 
 def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario]) -> Iterator[str]:
@@ -237,17 +291,11 @@ def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario])
         yield f"nodes, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
 
 
-def _left_open(cluster: Cluster, profile: Profile, hit: Collection[str]) -> Iterator[str]:
+def _left_open(cluster: Cluster, profile: Profile) -> Iterator[str]:
     if lacking(cluster, [right := right_for(profile.cluster.namespace)]):
         yield (
             f"This account may not {right}: a crash of process 1, or in an image without a shell, would be skipped. "
             "`holdfast rights` prints the roles to grant."
-        )
-    stores = [word for word in hit if word in profile.stores]
-    if stores and not profile.allow.data_loss:
-        yield (
-            f"Not checked here: whether a failover of {', '.join(stores)} could lose confirmed data. "
-            "If so, a run stops no leader. `holdfast test --tags @smoke` finds it out."
         )
 
 

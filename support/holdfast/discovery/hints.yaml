@@ -1,0 +1,92 @@
+# Everything that `holdfast discover` knows of particular images, charts and operators. These are hints for a first
+# profile, never grounds for a verdict. Texts are regular expressions; in a list, the first that fits counts.
+
+any:
+  # Programs that may be named after a store or listen on its port, but are not one.
+  helpers: exporter|bouncer|pgpool|pgcat|odyssey|proxy|predixy|admin|backup|backrest|insight|commander|postgrest
+  # Labels that a controller sets at run time, and their values.
+  role_labels: (?i).*role|ismaster|rollouts-pod-template-hash|redis_setup_type
+  leading: master|primary|true
+  copying: replica|slave|standby|secondary
+  # Variables by which a workload is only a replica of another: Bitnami, sclorg.
+  replication_mode: .*REPLICATION_MODE
+  # Labels that the workloads of one release share.
+  release_labels: app\.kubernetes\.io/instance|release|app|cluster-name|.*/cluster
+
+web:
+  # Names of ports at which no customer gets a page.
+  no_pages: metric|prom|stats|monitor|telemetry|admin|mgmt|management|health|debug|pprof|probe|webhook|grpc|h2c
+  pages: http|web|www|^ui$
+  usual_ports: [80, 3000, 8000, 8080]
+
+# Stores and brokers that holdfast does not know, and never takes for a website: the image's name, and ports.
+other_stores:
+  etcd: {image: etcd, ports: [2379]}
+  RabbitMQ: {image: rabbitmq, ports: [5672]}
+  Kafka: {image: (cp-)?kafka|redpanda, ports: [9092]}
+  NATS: {image: nats(-streaming)?, ports: [4222]}
+  Pulsar: {image: pulsar(-all)?, ports: [6650]}
+  ActiveMQ: {image: activemq.*, ports: [61616]}
+  an MQTT broker: {image: (eclipse-)?mosquitto|emqx|vernemq, ports: [1883]}
+  MySQL or MariaDB: {image: mysql(-server)?|mariadb(-galera)?|percona-(server|xtradb-cluster), ports: [3306]}
+  MongoDB: {image: mongo(db)?(-sharded|-community-server)?, ports: [27017]}
+  Elasticsearch or OpenSearch: {image: elasticsearch|opensearch, ports: [9300]}
+  Solr: {image: solr, ports: [8983]}
+  Cassandra: {image: cassandra|scylla(db)?, ports: [9042]}
+  ClickHouse: {image: clickhouse(-server|-keeper)?}
+  CockroachDB: {image: cockroach, ports: [26257]}
+  SQL Server: {image: mssql.*, ports: [1433]}
+  Neo4j: {image: neo4j, ports: [7687]}
+  CouchDB: {image: couchdb, ports: [5984]}
+  InfluxDB: {image: influxdb, ports: [8086]}
+  ZooKeeper: {image: (cp-)?zookeeper, ports: [2181]}
+  Memcached: {image: memcached, ports: [11211]}
+  MinIO: {image: minio}
+  SeaweedFS: {image: seaweedfs}
+  Vault: {image: vault|openbao}
+  Consul: {image: consul}
+  Prometheus: {image: prometheus|victoria-metrics|vmstorage}
+  a vector database: {image: qdrant|weaviate|milvus|chroma}
+
+postgres:
+  # The image's name, then the container's, then its command.
+  servers: >-
+    ^(postgres(ql)?(-\d+(-\w+)?)?|postgis|spilo(-\d+)?|timescaledb(-ha)?|pgvector|patroni|postgresql-repmgr|crunchy-postgres\S*|pg_auto_failover)\s
+  # Variables, with or without _FILE. A superuser's comes first.
+  passwords:
+    - PATRONI_SUPERUSER_PASSWORD|PGPASSWORD_SUPERUSER|POSTGRES(QL)?_POSTGRES_PASSWORD|POSTGRESQL_ADMIN_PASSWORD
+    - POSTGRES(QL)?_PASSWORD
+    - PGPASSWORD|STKEEPER_PG_SU_PASSWORD(FILE)?
+  superusers: .*(SUPERUSER|_POSTGRES_PASSWORD|ADMIN|_SU_).*
+  databases: POSTGRES_DB|POSTGRES(QL)?_DATABASE
+  without_password: {POSTGRES_HOST_AUTH_METHOD: trust, ALLOW_EMPTY_PASSWORD: "yes"}
+  # Secrets of operators that no pod of the database refers to: PGO and Percona, KubeDB, StackGres, KubeBlocks.
+  secrets: [.*-pguser-postgres, .*-pguser-.*, .*-(auth|superuser|account-postgres)]
+  # Found in the image, the owner's kind, the names of variables or the configuration -> the manager's name.
+  managers:
+    repmgr: repmgr
+    Stolon: stolon|STKEEPER_
+    pg_auto_failover: pg_auto_?(failover|ctl)
+    Kubegres: (?i)kubegres
+    KubeDB: kubedb
+  synchronous: NUM_SYNCHRONOUS_REPLICAS=[1-9]|synchronous_standby_names\s*=\s*'?\w
+  poolers: {PgBouncer: bouncer, Pgpool: pgpool, PgCat: pgcat|pgdog, Odyssey: odyssey, Stolon's proxy: stolon-proxy}
+  proxies: {HAProxy: haproxy}
+  # Ends of the names of poolers that lead to replicas: CloudNativePG, Zalando.
+  for_reads: .*-(ro|repl|read|replicas?)
+
+redis:
+  servers: ^(redis|redis-stack|redis-stack-server|redis-cluster|valkey|valkey-cluster|keydb|dragonfly)\s(?!.*sentinel)
+  sentinels: ^(redis|valkey)\S*\s.*sentinel
+  passwords:
+    - (REDIS|VALKEY|KEYDB)_PASSWORD|DFLY_(requirepass|PASSWORD)|REQUIREPASS
+    - AUTH|(REDIS|VALKEY)CLI_AUTH|(REDIS|VALKEY)_(MASTER_|PRIMARY_)?PASS(WORD)?
+  # redis-ha and others have one for the Sentinels; Bitnami gives them the servers'.
+  sentinel_passwords: [SENTINELAUTH|(REDIS_|VALKEY_)?SENTINEL_PASS(WORD)?, (REDIS|VALKEY)_PASSWORD]
+  users: (REDIS|VALKEY)_USER(NAME)?
+  cluster: cluster-enabled[\s"']+yes|(REDIS|VALKEY)_NODES=|(REDIS|VALKEY)_CLUSTER_ENABLED=yes|SETUP_MODE=cluster|^\S*(redis|valkey)-cluster\s
+  replicas_each: (?:REDIS|VALKEY)_CLUSTER_REPLICAS=(\d+)
+  master_name: MASTER_(?:NAME|SET|GROUP|GROUP_NAME)="?([\w.-]+)"?$|PRIMARY_SET="?([\w.-]+)"?$
+  tls: (REDIS|VALKEY)(_SENTINEL)?_TLS_ENABLED=yes|TLS_MODE=true|^\s*port\s+0\s*$|--port\s+0\b|--tls(\s|$)
+  operators: {the Dragonfly operator: (?i)dragonfly}
+  proxies: {HAProxy: haproxy, Predixy: predixy, a proxy: redis-proxy|sentinel-proxy}

@@ -1,0 +1,100 @@
+"""`holdfast profile check` tries a profile from where the observer stands: it signs in and asks, and writes nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from functools import partial
+
+from holdfast.base.errors import Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.settings import settings_from
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clients.sql import QuestionFailed
+from holdfast.clusters.base import ClusterProvider
+from holdfast.kube import ApiError, Cluster
+from holdfast.observer.install import NAMESPACE, NotInstalled
+from holdfast.observer.observer import Observer, ObserverError, RespError
+from holdfast.profiles import Profile
+from holdfast.runner.equipment import source_of_pods
+from holdfast.runner.profile_check import Checked
+from holdfast.scenario.suite import FaultSession, Lazy, Suite
+from holdfast.scenario.world import World
+from holdfast.stores.store import LOOK_S, store_of
+from holdfast.web import visitors
+from holdfast.web.generic_system import GenericSystem
+from holdfast.web.observer_blocked import refuse_if_blocked
+
+_AT_ONCE = 16  # subjects
+_BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten
+_TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
+
+
+def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> Observer | str:
+    """Installs the observer if need be; or why there is none. It is waited for only while a node is starting it."""
+    observer = Observer(cluster, run="check")
+    try:
+        source = source_of_pods([profile], platform, cluster)
+        observer.ensure(source, Limits().scaled(settings_from().patience).observer_ready, hasty=True)
+        observer.ask_dns("localhost")
+    except (ApiError, NotInstalled, ObserverError) as error:
+        return str(error).splitlines()[0].rstrip(".")
+    return observer
+
+
+def tried(checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str) -> Checked:
+    """With what each store and website of the profile has answered."""
+    profile = checked.profile
+    if profile is None or not (subjects := [*profile.stores, *(profile.web if "web" in profile.promises else ())]):
+        return checked
+    if why := "it is asleep" if checked.asleep else observer if isinstance(observer, str) else "":
+        return replace(checked, tried=[f"Not tried, so nothing is known of passwords, ports and pages: {why}."])
+    assert isinstance(observer, Observer)
+    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(_no_faults))
+    with ThreadPoolExecutor(_AT_ONCE) as pool:
+        results = dict(zip(subjects, pool.map(partial(_try, suite, Deadline(_BEGIN_S)), subjects), strict=True))
+    done = {name: result for name, result in results.items() if result is not None}
+    wrong = [f"{name}: {text}" for name, (texts, _) in done.items() for text in texts]
+    lines = [f"Signed in and asked, from the namespace {NAMESPACE}:"] if done else []
+    lines += [f"  {name}: {told}" for name, (texts, told) in done.items() if not texts]
+    lines += [f"  {len(results) - len(done)} more were not tried, for want of time"] if results != done else []
+    answered = {name for name, (texts, _) in done.items() if not texts}
+    warnings = [] if answered == set(subjects) else checked.warnings
+    return replace(
+        checked, differences=[*checked.differences, *wrong], tried=lines if lines[1:] else [], warnings=warnings
+    )
+
+
+def _no_faults() -> FaultSession:
+    raise Unknown("a check of the profile breaks nothing")
+
+
+def _try(suite: Suite, deadline: Deadline, subject: str) -> tuple[Sequence[str], str] | None:
+    """What is wrong, and else what was found; None when its turn came too late."""
+    if deadline.over:
+        return None
+    world = World(suite, "check", subject)
+    system = world.installation = GenericSystem(world)
+    try:
+        if subject in suite.profile.web:
+            return list(_pages(system)), f"{system.profile.site.url}{system.profile.site.page} answers"
+        store = store_of(system, suite.profile.stores[subject].noun)
+        if wrong := store.try_out():
+            return wrong, ""
+        told, risks = f"{store.leading_pod().name} leads", store.risks(Deadline(LOOK_S))
+    except _TROUBLE as error:
+        lines = str(error).splitlines()
+        return ["\n    ".join(lines[1:] if lines[0].startswith("The suite cannot get") else lines)], ""
+    if risks and not suite.profile.allow.data_loss:
+        told += f"; no run will stop it without `allow.data_loss`, since {'; '.join(risks)}"
+    return [], told
+
+
+def _pages(system: GenericSystem) -> Iterator[str]:
+    site = system.profile.site
+    pages = {name: visitors.open_page(way, site) for name, way in system.ways.items()}
+    refuse_if_blocked(system, pages.values())
+    yield from (
+        f"through {name}: {wrong}" for name, page in pages.items() if (wrong := visitors.wrong_with(page, site))
+    )
