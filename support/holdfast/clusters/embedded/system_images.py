@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ import yaml
 
 from holdfast.base.paths import examples_dir, package_dir
 from holdfast.base.progress import Steps
+from holdfast.clusters import conda
 from holdfast.clusters.base import ImageArchive
 from holdfast.clusters.embedded import images, programs
 from holdfast.clusters.embedded.cache import digest
@@ -62,11 +64,23 @@ def _archive(name: str, recipes: Sequence[images.Recipe], steps: Steps) -> Image
 
 def _builders(folder: Path, steps: Steps) -> dict[str, Callable[[], ImageArchive]]:
     """What builds each archive of a system, by its name; none for a common image whose optional program is absent."""
-    own = [recipe(folder, entry) for entry in entries(folder) if "common" not in entry]
+    own = [entry for entry in entries(folder) if "common" not in entry]
     shared = {name: recipe(COMMON, entries(COMMON)[name]) for one in entries(folder) for name in one.get("common", [])}
     recipes = {f"common-{name}": [one] for name, one in shared.items() if _can_be_built(one)}
-    recipes |= {folder.name.replace("_", "-"): own} if own else {}
-    return {name: partial(_archive, name, some, steps) for name, some in recipes.items()}
+    found: dict[str, Callable[[], ImageArchive]]
+    found = {name: partial(_archive, name, some, steps) for name, some in recipes.items()}
+    name = folder.name.replace("_", "-")
+    return found | ({name: lambda: _archive(name, [_fetched(folder, one, steps) for one in own], steps)} if own else {})
+
+
+def _fetched(folder: Path, entry: dict[str, Any], steps: Steps) -> images.Recipe:
+    """With the packages that `conda` lists, in the folder `conda` of its build context."""
+    made = recipe(folder, entry)
+    if "conda" not in entry:
+        return made
+    environment = conda.Environment(folder.name, entry["conda"], Folders.of_user().cache)
+    environment.install(steps)
+    return replace(made, files={**made.files, "conda": environment.prefix})
 
 
 def _can_be_built(one: images.Recipe) -> bool:

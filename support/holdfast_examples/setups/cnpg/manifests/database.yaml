@@ -30,6 +30,7 @@ spec:
       max_connections: "50"
       max_wal_size: 256MB
       wal_keep_size: 128MB
+      max_slot_wal_keep_size: 512MB            # else the slot of a member that stays away fills the volume
       wal_retrieve_retry_interval: 500ms       # usually 5 s: a new leader confirms nothing until a copy has found it
   # A third of what is usual: a successor waits for so long when a leader is lost with its machine. With 10 s writes were
   # away for 43 to 47 s, and 45 are promised.

@@ -1,0 +1,3 @@
+namespace: announced
+kustomization: manifests
+wait_for: [StatefulSet/cache]

@@ -1,0 +1,9 @@
+# A Sentinel beside each server. Both are known by the address of a Service that leads to their pod alone.
+promises: [redis]
+cluster: {namespace: announced}
+redis:
+  sessions:
+    statefulset: cache
+    replicas: 3
+    password: cache/password
+    sentinel: {statefulset: cache, replicas: 3, container: sentinel, master: sessions}

@@ -1,0 +1,1 @@
+cache: {password: random}

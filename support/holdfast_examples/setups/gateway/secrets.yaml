@@ -1,0 +1,2 @@
+site-authority: {ca.crt: authority}
+site-tls: {leaf: {name: site.example.test, for: [server]}}

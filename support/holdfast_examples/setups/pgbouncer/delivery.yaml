@@ -1,0 +1,3 @@
+namespace: pooled
+kustomization: manifests
+wait_for: [StatefulSet/orders-db, Deployment/pgbouncer]

@@ -1,0 +1,10 @@
+# PgBouncer before a PostgreSQL under Patroni, with a synchronous replica. The writers come through the pooler.
+promises: [postgres]
+cluster: {namespace: pooled}
+postgres:
+  orders:
+    statefulset: orders-db
+    replicas: 3
+    service: [pgbouncer, orders-db]
+    account: {secret: postgres-secrets/superuser-password, user: postgres, database: postgres}
+    patroni: {}

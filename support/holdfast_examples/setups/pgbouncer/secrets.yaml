@@ -1,0 +1,5 @@
+postgres-secrets:
+  superuser-password: random
+  replication-password: random
+  rewind-password: random
+  patroni-api-password: random

@@ -1,0 +1,3 @@
+namespace: shards
+kustomization: manifests
+wait_for: [StatefulSet/cache]

@@ -1,0 +1,5 @@
+# Redis in Cluster mode: three shards, each with one replica.
+promises: [redis]
+cluster: {namespace: shards}
+redis:
+  sessions: {statefulset: cache, replicas: 6, password: cache/password, cluster: true}

@@ -1,0 +1,3 @@
+namespace: repmgr
+kustomization: manifests
+wait_for: [StatefulSet/orders-db, Deployment/haproxy]

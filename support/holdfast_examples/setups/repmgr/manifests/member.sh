@@ -1,0 +1,75 @@
+#!/bin/bash
+# One member: PostgreSQL and repmgrd. Whenever another member is the primary, this one starts as a fresh clone of it.
+set -euo pipefail
+export PGDATA=/var/lib/postgresql/data/pgroot PGUSER=postgres PGCONNECT_TIMEOUT=2
+run=/run/postgresql conf=/run/postgresql/repmgr.conf number=${HOSTNAME##*-}
+# A pod deleted by force has a successor on the same claim while its own server is still ending: one at a time.
+exec {lock}>/var/lib/postgresql/data/lock
+flock "$lock"
+rm -f "$run"/*.pid "$run"/.s.PGSQL* "$PGDATA/postmaster.pid"
+
+cat >"$conf" <<END
+node_id=$((number + 1))
+node_name='$HOSTNAME'
+conninfo='host=$HOSTNAME.members user=postgres dbname=repmgr connect_timeout=2'
+data_directory='$PGDATA'
+failover='automatic'
+promote_command='repmgr -f $conf standby promote'
+follow_command='repmgr -f $conf standby follow --upstream-node-id=%n'
+monitor_interval_secs=1
+reconnect_attempts=2
+reconnect_interval=1
+connection_check_type='connection'
+END
+
+ask() { timeout 3 psql -XAt -h "$1" -d repmgr -c "$2" 2>/dev/null; }
+TIMELINE="SELECT CASE WHEN pg_is_in_recovery() THEN '0' ELSE left(pg_walfile_name(pg_current_wal_lsn()), 8) END"
+# Timeline and name of each other member that answers, the newest primary first; a replica has the timeline 0.
+others() {
+  for other in 0 1 2; do
+    [[ $other == "$number" ]] || { told=$(ask "orders-db-$other.members" "$TIMELINE") && echo "$told orders-db-$other.members"; } &
+  done | sort -r
+}
+primary() { others | awk '$1 != "0" {print $2; exit}'; }
+start() { pg_ctl start --wait --silent {lock}>&-; }
+
+begin() {
+  rm -rf "$PGDATA"
+  initdb --username=postgres --pwfile=<(echo "$PGPASSWORD") --encoding=UTF8 --locale=C.UTF-8 \
+    --auth-local=peer --auth-host=scram-sha-256 >/dev/null
+  # HAProxy signs in as `probe`, which may do nothing, to learn whether this is the primary.
+  printf '%s\n' 'host postgres probe all trust' 'host all all all scram-sha-256' \
+    'host replication all all scram-sha-256' >>"$PGDATA/pg_hba.conf"
+  printf '%s\n' "listen_addresses='*'" "unix_socket_directories='$run'" "shared_preload_libraries='repmgr'" \
+    shared_buffers=32MB wal_keep_size=64MB max_wal_size=256MB wal_sender_timeout=5s wal_receiver_timeout=5s \
+    wal_receiver_status_interval=1s wal_retrieve_retry_interval=1s \
+    "synchronous_standby_names='ANY 1 (*)'" >>"$PGDATA/postgresql.conf"
+  start
+  PGOPTIONS='-c synchronous_commit=local' psql -Xq -h "$run" -c 'CREATE ROLE probe LOGIN' -c 'CREATE DATABASE repmgr'
+  until repmgr -f "$conf" primary register --force; do sleep 1; done
+}
+
+# A former primary goes on only when no replica is there that could be promoted.
+until upstream=$(primary) && [[ -n $upstream ]]; do
+  if [[ -e $PGDATA/PG_VERSION && ! -e $PGDATA/standby.signal && -z $(others) ]]; then start && break; fi
+  if [[ ! -e $PGDATA/PG_VERSION && $number == 0 && -z $(others) ]]; then begin && break; fi
+  sleep 1
+done
+if [[ -n $upstream ]]; then
+  until rm -rf "$PGDATA" && repmgr -f "$conf" -h "$(primary)" -d repmgr standby clone --fast-checkpoint; do sleep 1; done
+  start
+  until repmgr -f "$conf" standby register --force; do sleep 1; done
+fi
+
+repmgrd -f "$conf" --daemonize=false --pid-file="$run/repmgrd.pid" {lock}>&- &
+daemon=$!
+trap 'kill $daemon; pg_ctl stop --mode=fast --silent; exit 0' TERM
+# repmgr fences nobody: a primary that finds a newer one ends, and comes back as its replica.
+while sleep 2 && kill -0 "$daemon" && kill -0 "$(head -n 1 "$PGDATA/postmaster.pid")"; do
+  own=$(ask "$run" "$TIMELINE") || continue
+  [[ $own != 0 ]] || continue
+  newest=$(others | awk 'NR == 1 {print $1}')
+  [[ ! $newest > $own ]] || break
+done
+pg_ctl stop --mode=immediate --silent || true
+exit 1

@@ -1,0 +1,10 @@
+# PostgreSQL under repmgr, with a synchronous replica and HAProxy as the way in. holdfast knows it by SQL alone.
+promises: [postgres]
+cluster: {namespace: repmgr}
+postgres:
+  orders:
+    statefulset: orders-db
+    replicas: 3
+    service: haproxy
+    account: {secret: orders-db/password, user: postgres, database: postgres}
+    failover_by: repmgr

@@ -1,0 +1,1 @@
+orders-db: {password: random}

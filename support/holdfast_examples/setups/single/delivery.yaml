@@ -1,0 +1,3 @@
+namespace: single
+kustomization: manifests
+wait_for: [StatefulSet/postgres, StatefulSet/valkey]
