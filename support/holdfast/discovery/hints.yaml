@@ -23,23 +23,23 @@ web:
 other_stores:
   etcd: {image: etcd, ports: [2379]}
   RabbitMQ: {image: rabbitmq, ports: [5672]}
-  Kafka: {image: (cp-)?kafka|redpanda, ports: [9092]}
-  NATS: {image: nats(-streaming)?, ports: [4222]}
-  Pulsar: {image: pulsar(-all)?, ports: [6650]}
+  Kafka: {image: '(cp-)?kafka|redpanda', ports: [9092]}
+  NATS: {image: 'nats(-streaming)?', ports: [4222]}
+  Pulsar: {image: 'pulsar(-all)?', ports: [6650]}
   ActiveMQ: {image: activemq.*, ports: [61616]}
-  an MQTT broker: {image: (eclipse-)?mosquitto|emqx|vernemq, ports: [1883]}
-  MySQL or MariaDB: {image: mysql(-server)?|mariadb(-galera)?|percona-(server|xtradb-cluster), ports: [3306]}
-  MongoDB: {image: mongo(db)?(-sharded|-community-server)?, ports: [27017]}
+  an MQTT broker: {image: '(eclipse-)?mosquitto|emqx|vernemq', ports: [1883]}
+  MySQL or MariaDB: {image: 'mysql(-server)?|mariadb(-galera)?|percona-(server|xtradb-cluster)', ports: [3306]}
+  MongoDB: {image: 'mongo(db)?(-sharded|-community-server)?', ports: [27017]}
   Elasticsearch or OpenSearch: {image: elasticsearch|opensearch, ports: [9300]}
   Solr: {image: solr, ports: [8983]}
-  Cassandra: {image: cassandra|scylla(db)?, ports: [9042]}
-  ClickHouse: {image: clickhouse(-server|-keeper)?}
+  Cassandra: {image: 'cassandra|scylla(db)?', ports: [9042]}
+  ClickHouse: {image: 'clickhouse(-server|-keeper)?'}
   CockroachDB: {image: cockroach, ports: [26257]}
   SQL Server: {image: mssql.*, ports: [1433]}
   Neo4j: {image: neo4j, ports: [7687]}
   CouchDB: {image: couchdb, ports: [5984]}
   InfluxDB: {image: influxdb, ports: [8086]}
-  ZooKeeper: {image: (cp-)?zookeeper, ports: [2181]}
+  ZooKeeper: {image: '(cp-)?zookeeper', ports: [2181]}
   Memcached: {image: memcached, ports: [11211]}
   MinIO: {image: minio}
   SeaweedFS: {image: seaweedfs}
@@ -82,11 +82,13 @@ redis:
     - (REDIS|VALKEY|KEYDB)_PASSWORD|DFLY_(requirepass|PASSWORD)|REQUIREPASS
     - AUTH|(REDIS|VALKEY)CLI_AUTH|(REDIS|VALKEY)_(MASTER_|PRIMARY_)?PASS(WORD)?
   # redis-ha and others have one for the Sentinels; Bitnami gives them the servers'.
-  sentinel_passwords: [SENTINELAUTH|(REDIS_|VALKEY_)?SENTINEL_PASS(WORD)?, (REDIS|VALKEY)_PASSWORD]
+  sentinel_passwords:
+    - SENTINELAUTH|(REDIS_|VALKEY_)?SENTINEL_PASS(WORD)?
+    - (REDIS|VALKEY)_PASSWORD
   users: (REDIS|VALKEY)_USER(NAME)?
   cluster: cluster-enabled[\s"']+yes|(REDIS|VALKEY)_NODES=|(REDIS|VALKEY)_CLUSTER_ENABLED=yes|SETUP_MODE=cluster|^\S*(redis|valkey)-cluster\s
   replicas_each: (?:REDIS|VALKEY)_CLUSTER_REPLICAS=(\d+)
   master_name: MASTER_(?:NAME|SET|GROUP|GROUP_NAME)="?([\w.-]+)"?$|PRIMARY_SET="?([\w.-]+)"?$
   tls: (REDIS|VALKEY)(_SENTINEL)?_TLS_ENABLED=yes|TLS_MODE=true|^\s*port\s+0\s*$|--port\s+0\b|--tls(\s|$)
-  operators: {the Dragonfly operator: (?i)dragonfly}
+  operators: {the Dragonfly operator: '(?i)dragonfly'}
   proxies: {HAProxy: haproxy, Predixy: predixy, a proxy: redis-proxy|sentinel-proxy}
