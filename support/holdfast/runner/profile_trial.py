@@ -56,7 +56,7 @@ def tried(checked: Checked, cluster: Cluster, platform: ClusterProvider, observe
         results = dict(zip(subjects, pool.map(partial(_try, suite, Deadline(_BEGIN_S)), subjects), strict=True))
     done = {name: result for name, result in results.items() if result is not None}
     wrong = [f"{name}: {text}" for name, (texts, _) in done.items() for text in texts]
-    lines = [f"Signed in and asked, from the namespace {NAMESPACE}:"] if done else []
+    lines = [f"Signed in and asked, from the namespace {NAMESPACE}:"]
     lines += [f"  {name}: {told}" for name, (texts, told) in done.items() if not texts]
     lines += [f"  {len(results) - len(done)} more were not tried, for want of time"] if results != done else []
     answered = {name for name, (texts, _) in done.items() if not texts}
