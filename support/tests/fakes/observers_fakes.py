@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import json
+import socket
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from typing import Any, TypeVar
+
+import pytest
 
 T = TypeVar("T")
 Talk = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 NOBODY = 1  # a port of 127.0.0.1 on which nobody listens
 
 
-def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk) -> T:
+def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk, host: str = "127.0.0.1") -> T:
     """Runs a story with a server that talks as given; the story gets its port."""
 
     async def play() -> T:
@@ -24,7 +27,7 @@ def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk) -> T:
             finally:
                 writer.close()
 
-        server = await asyncio.start_server(quietly, "127.0.0.1", 0)
+        server = await asyncio.start_server(quietly, host, 0)
         try:
             return await story(server.sockets[0].getsockname()[1])
         finally:
@@ -53,3 +56,14 @@ async def cut(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> Non
     await reader.readuntil(b"\r\n\r\n")
     writer.write(b"HTTP/1.1 201 Created\r\nContent-Length: 100\r\n\r\n{")
     await writer.drain()
+
+
+def _has_ipv6() -> bool:
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        return False
+    return True
+
+
+LOOPBACKS = ["127.0.0.1", pytest.param("::1", marks=pytest.mark.skipif(not _has_ipv6(), reason="no IPv6 here"))]

@@ -141,6 +141,11 @@ class _Handler(BaseHTTPRequestHandler):
                 time.sleep(0.05)
 
     def _run_command(self) -> None:
+        self._upgrade()
+        with contextlib.suppress(OSError):  # the caller has hung up
+            self._tell(self.server.api.command)  # type: ignore[attr-defined]
+
+    def _upgrade(self) -> None:
         key = self.headers["Sec-WebSocket-Key"] + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"  # as RFC 6455 says
         self.send_response(101)
         self.send_header("Upgrade", "websocket")
@@ -149,8 +154,6 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_header("Sec-WebSocket-Protocol", self.headers["Sec-WebSocket-Protocol"].split(",")[0])
         self.end_headers()
         self.close_connection = True
-        with contextlib.suppress(OSError):  # the caller has hung up
-            self._tell(self.server.api.command)  # type: ignore[attr-defined]
 
     def _tell(self, frames: Iterable[Frame]) -> None:
         for frame in frames:

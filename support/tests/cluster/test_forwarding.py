@@ -1,0 +1,106 @@
+"""Where the API server reaches no pod port, the observer is reached through the kubelet."""
+
+from __future__ import annotations
+
+import json
+import socket
+import time
+from collections.abc import Iterator
+from http.server import BaseHTTPRequestHandler
+from pathlib import Path
+
+import pytest
+
+from holdfast.kube.errors import ApiError, Forbidden, Unreachable
+from holdfast.observer.install import Workload
+from holdfast.observer.observer import Observer, ObserverError
+from holdfast.profiles.observer import Source
+from support.tests.fakes.certificates import served
+from support.tests.fakes.kubelet_fake import Ways, api_before, real_agent
+from support.tests.fakes.observers_fakes import NOBODY
+
+
+@pytest.fixture
+def ways(tmp_path: Path) -> Iterator[Ways]:
+    with real_agent(tmp_path) as port, api_before(port, tmp_path) as made:
+        yield made
+
+
+@pytest.fixture
+def observer(ways: Ways, monkeypatch: pytest.MonkeyPatch) -> Observer:
+    monkeypatch.setattr(Workload, "ensure", lambda *_, **__: [])
+    return Observer(ways.cluster)
+
+
+class Echo(BaseHTTPRequestHandler):
+    """Sends back what it was sent; to a GET it announces more than it sends."""
+
+    def do_POST(self) -> None:
+        self.answer(self.rfile.read(int(self.headers["Content-Length"])))
+
+    def do_GET(self) -> None:
+        self.answer(b"half", 8)
+
+    def answer(self, body: bytes, length: int = 0) -> None:
+        self.send_response(201)
+        self.send_header("Content-Length", str(length or len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_: object) -> None:
+        """Quiet."""
+
+
+@pytest.mark.parametrize(("proxy", "way"), [(True, "proxy"), (False, "forward")])
+def test_the_observer_is_asked_on_the_way_that_works(ways: Ways, observer: Observer, proxy: bool, way: str) -> None:
+    ways.proxy = proxy
+    observer.ensure(Source(), 1)
+    with served(Echo, None) as port:
+        answer = observer.ask_http(f"http://127.0.0.1:{port}/", method="POST", json={"item": "ring"})
+    assert (answer.status, answer.json()) == (201, {"item": "ring"})
+    assert ways.taken == [way, way]
+
+
+def test_with_neither_way_the_observer_is_out_of_reach(ways: Ways, observer: Observer) -> None:
+    ways.proxy = ways.forwarding = False
+    observer.ensure(Source(), 1)
+    with pytest.raises(ObserverError, match=r"the observer on one .*i/o timeout"):
+        observer.ask_dns("localhost")
+
+
+def test_what_is_larger_than_a_frame_arrives_whole_in_both_directions(ways: Ways) -> None:
+    body = {"text": "0123456789" * 30_000}
+    with served(Echo, None) as ways.port:
+        status, answer = ways.cluster.forward("holdfast", "one", 8088, "POST", "ask", body)
+    assert (status, json.loads(answer)) == (201, body)
+
+
+def test_a_refusal_of_the_agent_is_its_answer(ways: Ways) -> None:
+    status, answer = ways.cluster.forward("holdfast", "one", 8088, "GET", "runs/none/lines?from=0")
+    assert status == 404
+    assert "error" in json.loads(answer)
+
+
+def test_half_an_answer_is_none(ways: Ways) -> None:
+    with served(Echo, None) as ways.port, pytest.raises(ApiError, match="closed without an answer"):
+        ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
+
+
+def test_the_kubelets_words_are_passed_on(ways: Ways) -> None:
+    ways.port = NOBODY
+    with pytest.raises(ApiError, match=r"error forwarding port: .*refused"):
+        ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
+
+
+def test_a_missing_right_is_told_as_one(ways: Ways) -> None:
+    ways.forwarding = False
+    with pytest.raises(Forbidden, match="pods/portforward"):
+        ways.cluster.forward("holdfast", "one", 8088, "GET", "clock")
+
+
+def test_a_silent_pod_is_given_up_in_time(ways: Ways) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        ways.port, begin = silent.getsockname()[1], time.monotonic()
+        with pytest.raises(Unreachable):
+            ways.cluster.forward("holdfast", "one", 8088, "GET", "clock", within=0.5)
+        assert time.monotonic() - begin < 4

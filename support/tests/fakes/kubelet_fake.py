@@ -1,0 +1,132 @@
+"""Real servers on this machine: the observer's agent, and an API server that forwards a port to it as a kubelet does."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import socket
+import struct
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from http.client import HTTPConnection
+from http.server import ThreadingHTTPServer
+from pathlib import Path
+
+from holdfast.kube.client import Cluster
+from holdfast.observer.agent.runs import Runs
+from holdfast.observer.agent.server import Server
+from support.tests.fakes.small_api import SmallApi, _Handler
+
+_PIECE = 30_000  # bytes of a frame, as a kubelet copies them
+
+
+@contextmanager
+def real_agent(folder: Path, host: str = "127.0.0.1") -> Iterator[int]:
+    """Serves until the block ends; gives its port."""
+    loop = asyncio.new_event_loop()
+    listening = loop.run_until_complete(Server(Runs(folder), "one").serve(host, 0))
+    thread = threading.Thread(target=loop.run_forever, daemon=True)
+    thread.start()
+    try:
+        yield listening.sockets[0].getsockname()[1]
+    finally:
+        loop.call_soon_threadsafe(loop.stop)
+        thread.join()
+        listening.close()
+        loop.close()
+
+
+@dataclass
+class Ways:
+    """What the API server does with calls for a pod, which is the server at `port`."""
+
+    port: int
+    cluster: Cluster = field(init=False)
+    proxy: bool = True  # whether it reaches the pod's port itself
+    forwarding: bool = True  # whether the account may forward ports
+    taken: list[str] = field(default_factory=list)  # "proxy" or "forward" for each call that got through
+
+
+@contextmanager
+def api_before(port: int, folder: Path) -> Iterator[Ways]:
+    """It has one node with one ready agent."""
+    server, ways = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), Ways(port)
+    api = SmallApi(server, "http")
+    ready = {"conditions": [{"type": "Ready", "status": "True"}]}
+    api.body = {"items": [{"metadata": {"name": "one"}, "spec": {"nodeName": "one"}, "status": ready}]}
+    server.api, server.ways = api, ways  # type: ignore[attr-defined]
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+    try:
+        ways.cluster = Cluster.connect(api.write_kubeconfig(folder, {"token": "good"}), None)
+        yield ways
+    finally:
+        server.shutdown()
+        server.server_close()
+
+
+class _Forwarding(_Handler):
+    @property
+    def _ways(self) -> Ways:
+        return self.server.ways  # type: ignore[attr-defined,no-any-return]
+
+    def do_GET(self) -> None:
+        if "/proxy/" in self.path:
+            self._proxy()
+        elif "/portforward?" not in self.path:
+            super().do_GET()
+        elif not self._ways.forwarding:
+            self._answer(403, {"kind": "Status", "reason": "Forbidden", "message": "cannot get pods/portforward"})
+        else:
+            self._upgrade()
+            with contextlib.suppress(OSError, struct.error):  # the caller has hung up
+                self._forward(struct.pack("<H", int(self.path.rpartition("ports=")[2])))
+
+    def do_POST(self) -> None:
+        if "/proxy/" in self.path:
+            self._proxy()
+        else:
+            super().do_POST()
+
+    def _proxy(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if not self._ways.proxy:
+            self._answer(503, {"kind": "Status", "reason": "ServiceUnavailable", "message": "dial tcp: i/o timeout"})
+            return
+        self._ways.taken.append("proxy")
+        with contextlib.closing(HTTPConnection("127.0.0.1", self._ways.port, timeout=self.timeout)) as pod:
+            pod.request(self.command, self.path.partition("/proxy")[2], body)
+            answer = pod.getresponse()
+            self._answer(answer.status, json.load(answer))
+
+    def _forward(self, port: bytes) -> None:
+        self._frame(b"\0" + port)
+        self._frame(b"\1" + port)
+        try:
+            pod = socket.create_connection(("127.0.0.1", self._ways.port), self.timeout)
+        except OSError as error:
+            self._frame(b"\1" + f"error forwarding port: {error}".encode())
+            self.rfile.read()
+            return
+        self._ways.taken.append("forward")
+        with pod:
+            inwards = threading.Thread(target=self._inwards, args=(pod,), daemon=True)
+            inwards.start()
+            while piece := pod.recv(_PIECE):
+                self._frame(b"\0" + piece)
+            self.wfile.write(b"\x88\x00")  # the end
+            inwards.join()
+
+    def _inwards(self, pod: socket.socket) -> None:
+        with contextlib.suppress(OSError, ValueError, struct.error):
+            while len(head := self.rfile.read(2)) == 2 and head[0] == 0x82:  # a binary frame
+                size = head[1] & 0x7F
+                size = int.from_bytes(self.rfile.read({126: 2, 127: 8}[size])) if size > 125 else size
+                mask, data = self.rfile.read(4), self.rfile.read(size)
+                pod.sendall(bytes(byte ^ mask[place % 4] for place, byte in enumerate(data))[1:])
+
+    def _frame(self, data: bytes) -> None:
+        size = bytes([len(data)]) if len(data) < 126 else b"\x7e" + struct.pack(">H", len(data))
+        self.wfile.write(b"\x82" + size + data)

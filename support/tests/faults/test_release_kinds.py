@@ -1,0 +1,173 @@
+"""Releases of a StatefulSet, a DaemonSet and several Deployments, and of what cannot be released."""
+
+from __future__ import annotations
+
+import copy
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.faults.halt import halt
+from holdfast.faults.intents import ByDeletion, ByPatch, read_all
+from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
+from holdfast.kube import Json
+from holdfast.kube.rollouts import gap_in_rollout, why_not_released
+from holdfast.profiles.model import Workload
+from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
+from support.tests.faults.test_faults_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
+
+BROKEN = CHANGE | {"metadata": {"labels": DEFECTIVE}}
+_COUNTS = ("desiredNumberScheduled", "currentNumberScheduled", "updatedNumberScheduled", "numberAvailable")
+DAEMONS = dict.fromkeys(_COUNTS, 3) | {"observedGeneration": 1}
+
+
+def body_of(kind: str, name: str = "till", **status: int) -> Json:
+    spec: Json = {"template": TEMPLATE} | ({} if kind == "daemonsets" else {"replicas": 2})
+    spec |= {} if kind == "deployments" else {"updateStrategy": {"type": "RollingUpdate"}}
+    counts = DAEMONS if kind == "daemonsets" else WHOLE
+    return copy.deepcopy({"metadata": {"name": name, "generation": 1}, "spec": spec, "status": counts | status})
+
+
+def having(kind: str, *names: str) -> FakeCluster:
+    cluster = shop()
+    for name in names:
+        cluster.put(kind, body_of(kind, name), "shop")
+    return cluster
+
+
+def templates(cluster: FakeCluster, kind: str) -> list[Json]:
+    return [one["spec"]["template"] for one in cluster.list(kind, "shop")]
+
+
+def release(kind: str, change: Json = CHANGE, *others: str) -> Released:
+    return Released("shop", "till", change, "version 2", 400, workload=kind, others=others)
+
+
+@pytest.mark.parametrize(
+    ("kind", "others"), [("statefulsets", ()), ("daemonsets", ()), ("deployments", ("canary",))], ids=str
+)
+def test_every_object_is_released_written_down_and_put_back(kind: str, others: tuple[str, ...]) -> None:
+    names = ["till", *others]
+    cluster = having(kind, *names)
+    faults = runner(cluster)
+    injection = faults.inject(release(kind, CHANGE, *others), within=0.1)
+    assert templates(cluster, kind) == [CHANGE] * len(names)
+    (intent,) = read_all(cluster.as_cluster())
+    assert [(one.kind, one.name) for one in intent.remedies if isinstance(one, ByPatch)] == [(kind, n) for n in names]
+    faults.end(injection)
+    assert templates(cluster, kind) == [TEMPLATE] * len(names)
+    assert not [one for one in cluster.mutations if one.startswith("delete pods")]
+
+
+@pytest.mark.parametrize(
+    ("kind", "status"),
+    [
+        ("statefulsets", {"updatedReplicas": 1}),
+        ("statefulsets", {"availableReplicas": 1}),
+        ("daemonsets", {"updatedNumberScheduled": 2}),
+        ("daemonsets", {"numberAvailable": 2}),
+        ("daemonsets", {"observedGeneration": 0}),
+    ],
+)
+def test_a_rollout_under_way_is_not_released_over(kind: str, status: dict[str, int]) -> None:
+    cluster = shop()
+    cluster.put(kind, body_of(kind, **status), "shop")
+    assert (rolled_out(body_of(kind)), rolled_out(body_of(kind, **status))) == (True, False)
+    with pytest.raises(Refusal, match=f"rollout status {kind[:-1]}/till"):
+        release(kind).precheck(cluster.as_cluster())
+
+
+def test_one_paused_deployment_keeps_all_from_being_touched() -> None:
+    cluster = having("deployments", "till", "canary")
+    cluster.objects["deployments", "shop", "canary"]["spec"]["paused"] = True
+    with pytest.raises(Refusal, match="canary is paused"):
+        runner(cluster).inject(release("deployments", CHANGE, "canary"), within=0.1)
+    assert cluster.mutations == []
+
+
+def test_the_first_is_put_back_when_the_second_cannot_be_released() -> None:
+    cluster = having("deployments", "till", "canary")
+    cluster.synced = {"canary"}
+    with pytest.raises(Refusal, match="Not judged"):
+        runner(cluster).inject(release("deployments", CHANGE, "canary"), within=0.1)
+    assert templates(cluster, "deployments") == [TEMPLATE] * 2
+    assert read_all(cluster.as_cluster()) == []
+
+
+@pytest.mark.parametrize("by_halt", [False, True])
+def test_the_pod_that_a_statefulset_would_wait_for_is_deleted_after_the_template_is_back(
+    monkeypatch: pytest.MonkeyPatch, by_halt: bool
+) -> None:
+    monkeypatch.setattr("holdfast.faults.halt._OBSERVED_S", 0.0)
+    cluster = having("statefulsets", "till")
+    faults = runner(cluster)
+    injection = faults.inject(release("statefulsets", BROKEN), within=0.1)
+    assert read_all(cluster.as_cluster())[0].remedies[-1] == ByDeletion("shop", "holdfast.dev/defective=true")
+    stuck = ready_pod("till-1", ready=False)
+    stuck["metadata"]["labels"] = DEFECTIVE
+    cluster.put("pods", stuck, "shop")
+    cluster.mutations.clear()
+    if by_halt:
+        halt(cluster.as_cluster(), NoMachines())  # type: ignore[arg-type]
+    else:
+        faults.end(injection)
+    changes = [one for one in cluster.mutations if "configmaps" not in one and "leases" not in one]
+    assert changes[:2] == ["patch statefulsets", "delete pods till-1"]
+    assert [pod["metadata"]["name"] for pod in cluster.list("pods", "shop")] == ["db-0", "db-1", "db-2"]
+
+
+@pytest.mark.parametrize("kind", ["deployments", "daemonsets"])
+def test_other_controllers_remove_a_defective_pod_themselves(kind: str) -> None:
+    cluster, fault = having(kind, "till"), release(kind, BROKEN)
+    fault.precheck(cluster.as_cluster())
+    assert [type(one) for one in fault.remedies()] == [ByPatch]
+
+
+@pytest.mark.parametrize(
+    ("kind", "replicas", "rolling", "told"),
+    [
+        ("statefulsets", 2, {}, ""),
+        ("statefulsets", 1, {}, "its only pod is replaced in place"),
+        ("statefulsets", 2, {"maxUnavailable": "100%"}, "maxUnavailable: 100% with 2 pods"),
+        ("daemonsets", 3, {"maxUnavailable": 2}, ""),
+        ("daemonsets", 3, {"maxUnavailable": 3}, "maxUnavailable: 3 with 3 pods"),
+        ("daemonsets", 1, {"maxUnavailable": 0, "maxSurge": 1}, ""),
+    ],
+)
+def test_what_leaves_no_pod_during_a_rollout_is_named(kind: str, replicas: int, rolling: Json, told: str) -> None:
+    body = body_of(kind, desiredNumberScheduled=replicas) if kind == "daemonsets" else body_of(kind)
+    body["spec"] |= {"updateStrategy": {"rollingUpdate": rolling}} | (
+        {} if kind == "daemonsets" else {"replicas": replicas}
+    )
+    assert gap_in_rollout(body) == told
+
+
+def why_not(cluster: FakeCluster, **entry: Any) -> str:
+    return why_not_released(cluster.as_cluster(), "shop", Workload.model_validate(entry))
+
+
+@pytest.mark.parametrize("kind", ["statefulsets", "daemonsets"])
+@pytest.mark.parametrize(
+    ("strategy", "released"),
+    [
+        ({"type": "RollingUpdate", "rollingUpdate": {"partition": 0}}, True),
+        ({"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}, False),
+        ({"type": "OnDelete"}, False),
+    ],
+)
+def test_only_what_replaces_all_its_pods_by_itself_is_released(kind: str, strategy: Json, released: bool) -> None:
+    cluster = having(kind, "till")
+    cluster.objects[kind, "shop", "till"]["spec"]["updateStrategy"] = strategy
+    told = why_not(cluster, **{kind[:-1]: "till"})
+    assert told == "" if released else told.endswith("till does not replace all its pods by itself (updateStrategy)")
+
+
+def test_a_daemonset_needs_a_right_that_no_run_demands() -> None:
+    cluster = having("daemonsets", "till")
+    cluster.forbidden |= {("patch", "daemonsets"), ("*", "*")}
+    assert why_not(cluster, daemonset="till") == "this account may not patch daemonsets in shop"
+
+
+def test_a_workload_that_is_missing_is_left_for_the_scenario_to_report() -> None:
+    assert why_not(shop(), statefulset="till") == ""
