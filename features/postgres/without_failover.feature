@@ -7,7 +7,7 @@ Feature: A database that nothing takes over from
 
   Rule: After a crash the database soon comes back with everything that it has confirmed
 
-    @PG-111 @critical
+    @PG-111 @smoke @critical
     Scenario: No confirmed data would be lost in a crash of the database
       Where this is red, the database is not stopped on purpose: that could cost data.
 
@@ -29,7 +29,7 @@ Feature: A database that nothing takes over from
 
   Rule: Its copies follow it
 
-    @PG-101 @needs.postgres.copies_only
+    @PG-101 @smoke @needs.postgres.copies_only
     Scenario: Every copy follows the one database that accepts changes
       When the leader of the database is looked up
       Then there is exactly one leader

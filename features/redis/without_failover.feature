@@ -7,7 +7,7 @@ Feature: A cache that nothing takes over from
 
   Rule: After a crash the cache soon comes back with everything that it has confirmed
 
-    @RD-108 @critical
+    @RD-108 @smoke @critical
     Scenario: No confirmed data would be lost in a crash of the cache
       Where this is red, the cache is not stopped on purpose: that could cost data.
 
@@ -29,7 +29,7 @@ Feature: A cache that nothing takes over from
 
   Rule: Its copies follow it
 
-    @RD-101 @needs.redis.copies_only
+    @RD-101 @smoke @needs.redis.copies_only
     Scenario: Every copy follows the one cache server that accepts changes
       When the leader of the cache is looked up
       Then there is exactly one leader

@@ -5,13 +5,13 @@ workloads:
   portal: {statefulset: portal, replicas: 2, port: 8080, health: /healthz, health_port: 9000}
   api: {deployment: [api-stable, api-canary], replicas: 3, port: 8080, health: /healthz, health_port: 9000}
 web:
-  portal:
+  front page:
     url: https://site.example.test
     address: traefik.gateway:443
     authority: site-authority/ca.crt
     contains: portal
     workloads: [portal]
-  api:
+  interface:
     url: https://site.example.test
     address: traefik.gateway:443
     authority: site-authority/ca.crt
