@@ -74,7 +74,8 @@ def desired_of(body: Json) -> int:
 
 def replica_sets(cluster: Cluster, namespace: str, deployment: Workload) -> list[Json]:
     """The ReplicaSets through which a Deployment owns its pods, one for each revision."""
-    return _owned(cluster.list("replicasets", namespace, deployment.selector), deployment.kind, deployment.names)
+    labels = "" if deployment.owner else deployment.selector  # another controller need not label them like its pods
+    return _owned(cluster.list("replicasets", namespace, labels), deployment.kind, deployment.names)
 
 
 def _owned(bodies: list[Json], kind: str, names: Collection[str]) -> list[Json]:
