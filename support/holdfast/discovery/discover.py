@@ -90,7 +90,7 @@ def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
     if not any(one.section for one in found):
         raise _nothing(cluster, around, found, rest)
     asleep = ["on which nodes they run: they are asleep"] if any(one.asleep for one in everything) else []
-    return Discovery(namespace, context, found, [*asleep, *around.unread], rest)
+    return Discovery(namespace, context, found, [*asleep, *web.unfollowed(around, found), *around.unread], rest)
 
 
 def save(text: str, file: Path) -> None:
@@ -126,7 +126,8 @@ def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]
 def _other_store(one: Workload) -> str:
     """What it is, if it is a store or a broker for which no plugin is installed."""
     container = one.containers[0]
-    image, ports = program_of(container).split()[0], {its["containerPort"] for its in container.get("ports", [])}
+    image, aside = program_of(container).split()[0], pattern("web.no_pages").search
+    ports = {its["containerPort"] for its in container.get("ports", []) if not aside(its.get("name", ""))}
     for title, signs in hint("other_stores").items():
         by_port = ports.intersection(signs.get("ports", ())) and not pattern("any.helpers").search(image)
         if by_port or re.fullmatch(signs["image"], image):
@@ -151,8 +152,8 @@ def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found], rest: 
         cluster.get("namespaces", name)
     except NotFound:
         close = difflib.get_close_matches(name, _namespaces(cluster), n=1)
-        hint = f'Did you mean "{close[0]}"?' if close else "`holdfast kubectl get namespaces` lists those there are."
-        return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', hint, ExitCode.USAGE)
+        remedy = f'Did you mean "{close[0]}"?' if close else "`holdfast kubectl get namespaces` lists those there are."
+        return Refusal(f'There is no namespace "{name}" in the context {cluster.context}.', remedy, ExitCode.USAGE)
     except ApiError:  # an account that may not read namespaces may still know its own
         pass
     known = ", ".join(f"no {title}" for title in (*(kind.title for kind in KINDS.values()), "website"))

@@ -69,9 +69,12 @@ postgres:
     pg_auto_failover: pg_auto_?(failover|ctl)
     Kubegres: (?i)kubegres
     KubeDB: kubedb
+  witnesses: ^REPMGR_NODE_TYPE=witness$
   synchronous: NUM_SYNCHRONOUS_REPLICAS=[1-9]|synchronous_standby_names\s*=\s*'?\w
   poolers: {PgBouncer: bouncer, Pgpool: pgpool, PgCat: pgcat|pgdog, Odyssey: odyssey, Stolon's proxy: stolon-proxy}
   proxies: {HAProxy: haproxy}
+  # Variables that name the only user whom a pooler lets pass.
+  pooler_users: PGPOOL_POSTGRES_USERNAME|POSTGRESQL_USERNAME|DB_USER
   # Ends of the names of poolers that lead to replicas: CloudNativePG, Zalando.
   for_reads: .*-(ro|repl|read|replicas?)
 
@@ -87,8 +90,14 @@ redis:
     - (REDIS|VALKEY)_PASSWORD
   users: (REDIS|VALKEY)_USER(NAME)?
   cluster: cluster-enabled[\s"']+yes|(REDIS|VALKEY)_NODES=|(REDIS|VALKEY)_CLUSTER_ENABLED=yes|SETUP_MODE=cluster|^\S*(redis|valkey)-cluster\s
-  replicas_each: (?:REDIS|VALKEY)_CLUSTER_REPLICAS=(\d+)
+  replicas_each: (?:REDIS|VALKEY)_CLUSTER_REPLICAS="?(\d+)
   master_name: MASTER_(?:NAME|SET|GROUP|GROUP_NAME)="?([\w.-]+)"?$|PRIMARY_SET="?([\w.-]+)"?$
-  tls: (REDIS|VALKEY)(_SENTINEL)?_TLS_ENABLED=yes|TLS_MODE=true|^\s*port\s+0\s*$|--port\s+0\b|--tls(\s|$)
+  tls: (REDIS|VALKEY)(_SENTINEL)?_TLS_ENABLED=yes|TLS_MODE=true|^\s*port\s+0\s*$
+  # In the command alone: scripts have such options for redis-cli, also where TLS is off.
+  tls_arguments: ^(?!.*-cli\b).*(--port[\s=]+0\b|--tls(=true)?(\s|$))
+  without_password: ^ALLOW_EMPTY_PASSWORD=yes$
+  # Names of files that only the Sentinel reads, and only the server, where both mount one ConfigMap.
+  sentinel_files: sentinel
+  server_files: ^(redis|valkey|master|primary|replica)\.conf$|^start-(node|master|primary|replica)
   operators: {the Dragonfly operator: '(?i)dragonfly'}
   proxies: {HAProxy: haproxy, Predixy: predixy, a proxy: redis-proxy|sentinel-proxy}

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, ItemsView, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property, partial
 from typing import Any, TypeVar
@@ -13,7 +13,7 @@ from holdfast.discovery.hints import is_role
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.routes import Route, routes_in
-from holdfast.kube.snapshot import Index
+from holdfast.kube.snapshot import Index, Selectors
 from holdfast.profiles.model import Web
 from holdfast.profiles.stores import KINDS
 from holdfast.scenario.installation import is_ingress_pod
@@ -22,8 +22,9 @@ T = TypeVar("T")
 
 # Ten seconds are promised for `discover`; start-up, authentication and output take four of them on a slow host.
 WITHIN_S = 6.0
+_WORKLOADS = ("deployments", "statefulsets", "daemonsets")
 _KINDS = (
-    *("deployments", "statefulsets", "daemonsets", "pods", "services", "configmaps", "endpoints"),
+    *(*_WORKLOADS, "pods", "services", "configmaps", "endpoints"),
     *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "replicasets", "networkpolicies"),
 )
 _ROUTES = ("httproutes", "ingressroutes", "routes")  # custom resources
@@ -68,12 +69,24 @@ class Namespace:
     def routes(self) -> list[Route]:
         return routes_in(self.objects, cache(self._gateway))
 
+    def selecting(self, kind: str, labels: Sequence[Mapping[str, str]]) -> list[Json]:
+        """The "services" or "poddisruptionbudgets" that select any of these sets of labels."""
+        return self._selectors[kind].selecting(labels)
+
     @cached_property
-    def selectors(self) -> list[tuple[Json, ItemsView[str, str]]]:
-        """Each Service with the part of its selector that a pod template has, if there is such."""
-        whole = ((one, (one["spec"].get("selector") or {}).items()) for one in self.all("services"))
-        lasting = ((one, {key: value for key, value in labels if not is_role(key)}) for one, labels in whole)
-        return [(one, labels.items()) for one, labels in lasting if labels]
+    def _selectors(self) -> Mapping[str, Selectors]:
+        """A role in the selector of a Service is set at run time, unless a pod template has it."""
+        bodies = (body for kind in _WORKLOADS for body in self.all(kind))
+        labels = (body["spec"]["template"].get("metadata", {}).get("labels") for body in bodies)
+        templates = Index({"metadata": {"name": number, "labels": one}} for number, one in enumerate(labels))
+        services = []
+        for service in self.all("services"):
+            wanted = service["spec"].get("selector") or {}
+            if any(map(is_role, wanted)) and not templates.selected({"matchLabels": wanted}):
+                wanted = {key: value for key, value in wanted.items() if not is_role(key)}
+            services += [(service, {"matchLabels": wanted})] if wanted else []
+        budgets = [(one, one["spec"].get("selector") or {}) for one in self.all("poddisruptionbudgets")]
+        return {"services": Selectors(services), "poddisruptionbudgets": Selectors(budgets)}
 
     def _gateway(self, namespace: str, name: str) -> Json | None:
         try:

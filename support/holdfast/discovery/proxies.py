@@ -39,7 +39,8 @@ def proxy_of(one: Workload, port: int, *, own: str = "", general: str) -> Proxy 
     program = named_in(own, words) if own else ""
     if not (name := program or named_in(general, words)):
         return None
-    ports = [(service, its) for service in one.balanced for its in service["spec"].get("ports", [])]
+    own_services = [its for its in one.balanced if its["spec"]["selector"].items() <= one.labels.items()]
+    ports = [(service, its) for service in own_services for its in service["spec"].get("ports", [])]
     fitting = [pair for pair in ports if port in (pair[1]["port"], one.target(pair[1]))]
     others = [pair for pair in ports if program and not pattern("web.no_pages").search(pair[1].get("name", ""))]
     for service, its in (*fitting, *others):

@@ -54,12 +54,11 @@ class Sources:
     def command(self) -> str:
         return " ".join([*self.container.get("command", []), *self.container.get("args", [])])
 
-    @property
-    def files(self) -> str:
-        """What it reads from ConfigMaps, without lines that are comments."""
+    def files(self, but: re.Pattern[str] | None = None) -> str:
+        """What it reads from ConfigMaps, without lines that are comments; `but`: names of files to leave out."""
         names = [source["configMap"].get("name", "") for _, source in self._mounted() if "configMap" in source]
-        texts = (text for name in dict.fromkeys(names) for text in self._config_map(name).values())
-        return re.sub(r"(?m)^\s*#.*$", "", "\n".join(texts))
+        files = (file for name in dict.fromkeys(names) for file in self._config_map(name).items())
+        return re.sub(r"(?m)^[ \t]*#.*\n?", "", "\n".join(text for key, text in files if not (but and but.search(key))))
 
     def credential(self, names: Sequence[str]) -> tuple[str, str]:
         """As a profile names the first variable that fits one of these patterns, and that variable; or nothing."""

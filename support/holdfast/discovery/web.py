@@ -59,6 +59,13 @@ def websites(around: Namespace, programs: Sequence[Workload]) -> Iterator[Found]
     yield from filter(None, (_speaking_grpc(one) for one in programs if one.name not in covered))
 
 
+def unfollowed(around: Namespace, found: Sequence[Found]) -> list[str]:
+    """Routes that lead to no workload that was understood."""
+    known = {service["metadata"]["name"] for entry in found for one in entry.covers for service in one.services}
+    lost = (one for one in around.routes if one.service not in known)
+    return list(dict.fromkeys(f"what serves {one.source} behind the Service {one.service}" for one in lost))
+
+
 def _website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Found:
     entry, comments = dict(site.entry), {"url": site.comment or _ANY_PAGE}
     if page := entry.get("page"):
@@ -71,8 +78,15 @@ def _website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Fo
 def _routed(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
     """A site for each backend of each host: a page tells only of the workload to which it is routed."""
     services, paths = around.index("services").by_name, dict[tuple[str, str], list[Route]]()
-    for route in sorted(around.routes, key=lambda one: (len(one.path), not one.secure)):
-        if route.service in serving and not _is_grpc(serving[route.service][0], _port(services[route.service], route)):
+
+    def rank(route: Route) -> tuple[bool, bool, int, bool]:
+        """The root; then a path that has the health page below it, which is known to be a page; then the shortest."""
+        one = serving[route.service][0]
+        health = _health(one, one.target(_port(services[route.service], route)))[0]
+        return route.path != "/", not health.startswith(route.path), len(route.path), not route.secure
+
+    for route in sorted((one for one in around.routes if one.service in serving), key=rank):
+        if not _is_grpc(serving[route.service][0], _port(services[route.service], route)):
             paths.setdefault((route.host, route.path), []).append(route)
     asked: dict[str, list[set[str]]] = {}
     for (host, path), routes in paths.items():

@@ -14,7 +14,6 @@ from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
 from holdfast.kube import Json, policies
-from holdfast.kube.selectors import selects
 from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
@@ -117,9 +116,17 @@ class Workload:
 
     @cached_property
     def services(self) -> Sequence[Json]:
-        """The Services that select its pods, ignoring labels that are set at run time."""
-        labels = [one.labels.items() for one in self.parts]
-        return [service for service, lasting in self.around.selectors if any(lasting <= one for one in labels)]
+        """The Services that select its pods, or would as soon as one has the role that no pod has just now."""
+        own, pods = {pod["metadata"]["name"] for pod in self.pods}, self.around.index("pods")
+
+        def is_own(selector: Mapping[str, str]) -> bool:
+            if any(selector.items() <= one.labels.items() for one in self.parts):
+                return True
+            behind = {pod["metadata"]["name"] for pod in pods.selected({"matchLabels": selector})}
+            return not behind or not own.isdisjoint(behind)
+
+        found = self.around.selecting("services", [one.labels for one in self.parts])
+        return [service for service in found if is_own(service["spec"]["selector"])]
 
     def services_for(self, role: str) -> list[Json]:
         """Those that select only the pods that are "leading", or only those that are "copying"."""
@@ -175,9 +182,17 @@ class Workload:
             words = f"{program_of(container)} {self.sources(container).command}"
             ports = [one["containerPort"] for one in container.get("ports", [])]
             known = port in ports or (names.search(words.replace("\n", " ")) and other not in ports)
-            if known and not pattern("any.helpers").search(program_of(container)):
+            helps = pattern("any.helpers").search(program_of(container))
+            if known and not helps and not self._is_private(container):
                 return dict(container)
         return None
+
+    def _is_private(self, container: Json) -> bool:
+        """Whether it is a sidecar of an application: Services lead to the Deployment, but none to this container."""
+        if self.kind != "Deployment" or container["name"] == self.containers[0]["name"]:
+            return False
+        public = {self.target(port) for service in self.services for port in service["spec"].get("ports", [])}
+        return bool(public) and public <= {one["containerPort"] for one in self.containers[0].get("ports", [])}
 
     def is_replica_only(self, container: Json) -> bool:
         """Whether it is configured as a replica of another workload, as in some Helm charts."""
@@ -192,12 +207,15 @@ class Workload:
         """The variables of a container whose values are no secret."""
         return self.sources(container).settings
 
-    def text(self, container: Json) -> str:
-        """Its image and command, its variables as NAME=value, and the files that it or an init container reads."""
+    def text(self, container: Json, but: re.Pattern[str] | None = None) -> str:
+        """Its image, the files that it or an init container reads, its variables as NAME=value, and its command.
+
+        That is the order in which they override each other. `but`: names of files to leave out.
+        """
         own, early = self.sources(container), map(self.sources, self.template.get("initContainers", []))
         variables = (f"{name}={value}" for name, value in own.settings.items())
-        files = dict.fromkeys(one.files for one in (*early, own))
-        return "\n".join([program_of(container), *variables, *files, own.command])
+        files = dict.fromkeys(one.files(but) for one in (*early, own))
+        return "\n".join([program_of(container), *files, *variables, own.command])
 
     def password(self, container: Json, names: Sequence[str]) -> tuple[str, str]:
         """See `Sources.credential`. An init container may get it in its place, and write a file."""
@@ -262,11 +280,7 @@ class Workload:
     def _budget_risks(self) -> Iterator[str]:
         """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
-        budgets = {
-            one["metadata"]["name"]: one["spec"]
-            for one in self.around.all("poddisruptionbudgets")
-            if any(selects(one["spec"].get("selector") or {}, labels) for labels in known)
-        }
+        budgets = {one["metadata"]["name"]: one["spec"] for one in self.around.selecting("poddisruptionbudgets", known)}
         if not budgets:
             yield "no PodDisruptionBudget: a drain may evict all pods at once"
         for name, spec in budgets.items():

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
 from holdfast.kube.client import Cluster, Objects
@@ -25,6 +25,25 @@ class Index:
         narrowed = [self._by_label.get(label, []) for label in (selector.get("matchLabels") or {}).items()]
         some = min(narrowed, key=len) if narrowed else list(self.by_name.values())
         return [body for body in some if selects(selector, body["metadata"].get("labels") or {})]
+
+
+class Selectors:
+    """Objects by what they select."""
+
+    def __init__(self, pairs: Sequence[tuple[Json, Json]]) -> None:
+        """`pairs`: each object with its selector."""
+        self._pairs = pairs
+        wanted = [list((selector.get("matchLabels") or {}).items()) for _, selector in pairs]
+        uses = Counter(label for labels in wanted for label in labels)
+        self._by_rarest: dict[tuple[str, str] | None, list[int]] = defaultdict(list)
+        for number, labels in enumerate(wanted):
+            self._by_rarest[min(labels, key=uses.__getitem__) if labels else None].append(number)
+
+    def selecting(self, several: Sequence[Mapping[str, str]]) -> Objects:
+        """Those that select any of these sets of labels, in their order."""
+        keys = {None, *(label for labels in several for label in labels.items())}
+        some = (self._pairs[number] for number in sorted(one for key in keys for one in self._by_rarest.get(key, ())))
+        return [body for body, selector in some if any(selects(selector, labels) for labels in several)]
 
 
 class Snapshot(Cluster):

@@ -136,7 +136,7 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
     return Checked(
         present=[word for word in states if not wrong[word]],
         asleep=f"holdfast up {ours.option}" if ours else "",
-        differences=[text for what, told in wrong.items() for text in _told(what, told)],
+        differences=list(dict.fromkeys(text for what, told in wrong.items() for text in _told(what, told))),
         chosen=chosen,
         skipped=skipped,
         hit=list(_hit(tried, chosen)),
@@ -225,7 +225,7 @@ def _missing_key(cluster: Cluster, namespace: str, place: str) -> Sequence[str]:
     try:
         keys = sorted(cluster.get("secrets", name, namespace).get("data") or {})
     except NotFound:
-        return [f"there is no Secret {name}, in which a password should be"]
+        return [f"there is no Secret {name}, which the profile names"]
     return [] if key in keys else [f"the Secret {name} has no key {key}; it has {', '.join(keys) or 'none'}"]
 
 
@@ -257,9 +257,9 @@ def _planned(
         return str(_or_error(partial(of(entry).lacking, [tag])))
 
     for file, feature in features_of():
-        scenarios = [{str(tag) for tag in one.effective_tags} for one in feature.walk_scenarios()]
-        plans = [(tags, waived(tags, today), needs(tags), ", ".join(promise_ids(tags))) for tags in scenarios]
         subjects = [one for one in subjects_of(str(file), {name: profile}) if not one.missing]
+        scenarios = [{str(tag) for tag in one.effective_tags} for one in feature.walk_scenarios()] if subjects else []
+        plans = [(tags, waived(tags, today), needs(tags), ", ".join(promise_ids(tags))) for tags in scenarios]
         for subject in subjects:
             title = f"{feature.name} ({subject})" if subject.named and len(subjects) <= _NAMED else str(feature.name)
             for tags, reason, wanted, ids in plans:

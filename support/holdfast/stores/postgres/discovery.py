@@ -50,6 +50,9 @@ def databases(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Foun
 
 def _unclaimed(servers: Mapping[Workload, Json]) -> Iterator[Found]:
     """Workloads of one owner are one database, and a replica belongs to the primary that it names."""
+    witnesses = [one for one, server in servers.items() if pattern("postgres.witnesses").search(one.text(server))]
+    yield from (Found("", one.name, "a witness, which votes and keeps no data", {}, covers=[one]) for one in witnesses)
+    servers = {one: server for one, server in servers.items() if one not in witnesses}
     copies = [one for one, server in servers.items() if one.is_replica_only(server)]
     groups: dict[object, list[Workload]] = {}
     for one in (one for one in servers if one not in copies):
@@ -72,7 +75,8 @@ def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
     manager = manager or ("an operator" if one.size > 1 and not fixed and one.services_for("leading") else "")
     own = replace(one, others=()).leading_to(port)
     writes = one.services_for("leading") or own
-    entry = entry_of(one, server, writes) | read_service(one, [its for its in one.leading_to(port) if its not in own])
+    others = [its for its in one.leading_to(port) if its not in own]
+    entry = entry_of(one, server, writes) | read_service(one, others, port)
     if manager:
         risks = [
             *one.risks(server, ENDANGERED),
@@ -86,7 +90,8 @@ def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
         return described(one, server, "without failover", entry, risks)
     if fixed:
         how = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
-        return described(one, server, f"a primary with {one.size - 1} {how} replicas and no failover", entry, risks)
+        replicas = f"{one.size - 1} {how} replica{'s' * (one.size > 2)}"
+        return described(one, server, f"a primary with {replicas} and no failover", entry, risks)
     unseen = ["how its members replicate; if something fails it over, name it: `failover_by: <name>`"]
     return described(one, server, "without a failover manager that holdfast recognises", entry, risks, unseen)
 
@@ -102,6 +107,7 @@ def _through(found: Found, proxies: Sequence[Proxy]) -> Found:
     if not for_writes:
         return replace(found, covers=covers)
     proxy, direct = for_writes[0], found.entry.get("service")
+    found = _with_account_for(found, proxy)
     way = proxy.address(found.entry.get("port", _PORT))
     keeps = direct and to_replicas(found.entry) not in found.risks
     comment = f"writers take the first, as applications do; {proxy.program} must let the account pass"
@@ -114,6 +120,19 @@ def _through(found: Found, proxies: Sequence[Proxy]) -> Found:
         covers=covers,
         shut_out=[*found.shut_out, *proxy.workload.shut_out(proxy.target)],
     )
+
+
+def _with_account_for(found: Found, proxy: Proxy) -> Found:
+    """A pooler that knows only the application's user does not let the superuser pass."""
+    one, settings = found.covers[0], proxy.workload.settings(proxy.workload.containers[0])
+    users = [settings[name] for name in filter(pattern("postgres.pooler_users").fullmatch, settings)]
+    if not users or found.entry["account"].get("user") in users or not (server := server_of(one)):
+        return found
+    account = _account(one, server, hint("postgres.passwords")[1:])
+    if not account["secret"] or account.get("user") not in users:
+        return found
+    comment = f"the only one that {proxy.program} knows; it needs GRANT pg_monitor TO {account['user']}; {UNPUBLISHED}"
+    return replace(found, entry={**found.entry, "account": account}, comments={**found.comments, "account": comment})
 
 
 def described(
@@ -138,9 +157,10 @@ def described(
     return Found("postgres", one.name, f"{what}, {above}", entry, risks, unseen, {"account": account}, [one], closed)
 
 
-def read_service(one: Workload, others: Sequence[Json] = ()) -> dict[str, str]:
-    """The Service that selects the replicas' role, or else the first of the others."""
-    found = [*one.services_for("copying"), *others]
+def read_service(one: Workload, others: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
+    """The Service that selects the replicas' role, or else the first of the others. A profile gives it no port."""
+    services = (*one.services_for("copying"), *others)
+    found = [its for its in services if any(its_port["port"] == port for its_port in its["spec"].get("ports", []))]
     return {"followers": found[0]["metadata"]["name"]} if found else {}
 
 
@@ -153,11 +173,12 @@ def confirms_early(server: Mapping[str, Any]) -> bool:
 def entry_of(one: Workload, server: Json, services: Sequence[Json]) -> dict[str, Any]:
     """What every PostgreSQL has; a secret that could not be seen is None."""
     reached = one.reached(port_of(server, _PORT), services[:1])
-    return {**one.entry(server, _PORT), **reached, "account": _account(one, server), **one.volume(server)}
+    account = _account(one, server, hint("postgres.passwords"))
+    return {**one.entry(server, _PORT), **reached, "account": account, **one.volume(server)}
 
 
-def _account(one: Workload, server: Json) -> dict[str, Any]:
-    (secret, variable), sources = one.password(server, hint("postgres.passwords")), one.sources(server)
+def _account(one: Workload, server: Json, passwords: Sequence[str]) -> dict[str, Any]:
+    (secret, variable), sources = one.password(server, passwords), one.sources(server)
     if not secret and (made := _of_operator(one)):
         return made
     settings, secrets = sources.settings, sources.secrets

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import Any
 
 from holdfast.discovery.hints import hint, pattern
@@ -18,9 +18,10 @@ _PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)|--")
 class Configuration:
     """Of one container. As Redis reads them, the last line counts, and arguments come after files."""
 
-    def __init__(self, workload: Workload, container: Json) -> None:
-        self._workload, self._container = workload, container
-        self._sources, self._text = workload.sources(container), workload.text(container)
+    def __init__(self, workload: Workload, container: Json, *, sentinel: bool = False) -> None:
+        self._workload, self._container, self._sentinel = workload, container, sentinel
+        foreign = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
+        self._sources, self._text = workload.sources(container), workload.text(container, foreign)
 
     def said(self, words: str) -> str:
         """What the last match of a pattern has captured; empty when there is none."""
@@ -71,9 +72,17 @@ class Configuration:
         said = self.said(r"down-after-milliseconds \S+ (\d+)|DOWN_AFTER(?:_MS|_MILLISECONDS)?=(\d+)")
         return int(said or (_USUAL_SILENCE_MS if re.search(r"sentinel monitor", self._text) else 0))
 
-    def login(self, passwords: Sequence[str], *, guessing: bool = True) -> dict[str, Any]:
-        """The profile's keys for signing in. `guessing`: a mounted Secret's only password counts, too."""
-        sources = self._sources
+    @property
+    def is_open(self) -> bool:
+        """Whether it is said to want no password."""
+        return bool(pattern("redis.without_password").search(self._text))
+
+    def login(self) -> dict[str, Any]:
+        """The profile's keys for signing in. For a server, a mounted Secret's only password counts, too."""
+        sources, guessing = self._sources, not self._sentinel
+        passwords = hint("redis.sentinel_passwords" if self._sentinel else "redis.passwords")
+        if self._sentinel and "auth-pass" in self._text and "requirepass" not in self._text:
+            passwords = passwords[:1]  # it has the servers' password only to sign in there
         demanded = sources.meant_by(
             "".join(re.findall(r"--requirepass[ =](\"?\$\(cat [^)]*|\S+)", sources.command)[:1])
         )
@@ -85,7 +94,8 @@ class Configuration:
 
     def _tls(self) -> object:
         """The server's own certificate is one that it accepts of a client."""
-        if not pattern("redis.tls").search(self._text):
+        by_arguments = pattern("redis.tls_arguments").search(self._sources.command.replace("\\\n", " "))
+        if not by_arguments and not pattern("redis.tls").search(self._text):
             return False
         files = [
             self.said(rf"tls-{kind}-file{_SPACE}(/[^\s\"']+)|TLS_{kind.upper()}(?:_FILE)?=(/\S+)")

@@ -80,12 +80,16 @@ def _found(one: Workload, server: Json, what: str, more: Mapping[str, Any], risk
     told, port = Configuration(one, server), port_of(server, _PORT)
     first = one.services_for("leading") or replace(one, others=()).leading_to(port)
     services = sorted(one.leading_to(port), key=lambda service: service not in first)
-    entry = {**one.entry(server, _PORT), **one.reached(port, services), **told.login(hint("redis.passwords"))}
+    entry = {**one.entry(server, _PORT), **one.reached(port, services), **told.login()}
     fails_over = not more.keys().isdisjoint(("sentinel", "cluster", "failover_by"))
     lost = "RD-104, RD-105" if fails_over else "RD-108"
     risks = [*one.risks(server, _ENDANGERED if fails_over else _ALONE), *told.risks(lost), *risks]
     unseen = [
-        *([] if "password" in entry else ["its password: add `password: <Secret>/<key>` if it wants one"]),
+        *(
+            []
+            if "password" in entry or told.is_open
+            else ["its password: add `password: <Secret>/<key>` if it wants one"]
+        ),
         *([] if told.appends else ["whether it keeps an append-only file, without which a crash loses data"]),
     ]
     entry = {**entry, **one.volume(server), **more}
@@ -108,7 +112,7 @@ def _unwatched(one: Workload, server: Json) -> Found:
     if moved:
         name = named_in("redis.operators", f"{one.owner} {server.get('image')}") or "an operator"
         return _found(one, server, f"{_servers(one)}, which {name} fails over", {"failover_by": name}, [])
-    what = f"a Redis master with {one.size - 1} replicas and no failover"
+    what = f"a Redis master with {one.size - 1} replica{'s' * (one.size > 2)} and no failover"
     if one.others:
         return _found(one, server, what, {}, [_NO_FAILOVER])
     if told.replicates and (domain := one.body["spec"].get("serviceName")):
@@ -118,16 +122,17 @@ def _unwatched(one: Workload, server: Json) -> Found:
 
 
 def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> Found:
-    told, usual, port = Configuration(sentinel, watcher), SentinelSection.model_fields, port_of(watcher, _SENTINEL_PORT)
+    told = Configuration(sentinel, watcher, sentinel=True)
+    usual, port = SentinelSection.model_fields, port_of(watcher, _SENTINEL_PORT)
     master, quorum, silent_ms = told.master, told.quorum, told.silent_ms
     watching = {**sentinel.entry(watcher, _SENTINEL_PORT), **sentinel.reached(port)}
     watching |= {"master": master} if master not in ("", usual["master"].default) else {}
     watching |= {"quorum": quorum} if quorum else {}
-    watching |= told.login(hint("redis.sentinel_passwords"), guessing=False)
+    watching |= told.login()
     risks = list(_quorum_risks(sentinel, quorum))
     if silent_ms >= _TAKEOVER_S * 1000:
         risks.append(f"a silent master is missed after {silent_ms // 1000} s only (RD-102, RD-103)")
-    where = "beside its servers" if sentinel is one else f"of {sentinel.name}"
+    where = "in the same pods" if sentinel is one else f"of {sentinel.name}"
     what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' * (sentinel.size > 1)} {where} watch"
     what += f"; they miss a silent master after {silent_ms / 1000:g} s" if silent_ms else ""
     found = _found(one, server, what, {"sentinel": watching}, risks)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from holdfast.discovery.hints import is_role, pattern
@@ -48,7 +49,8 @@ def _under_patroni(one: Workload, server: Json, scope: str, record: Json | None)
     # With Endpoints as its DCS, Patroni itself fills in the Service of its name, which then has no selector.
     own = one.around.index("services").by_name.get(scope)
     writes = [*([own] if own and not own["spec"].get("selector") else []), *one.services_for("leading")]
-    entry = {**discovery.entry_of(one, server, writes or one.balanced), **discovery.read_service(one)}
+    entry = discovery.entry_of(one, server, writes or one.balanced)
+    entry |= discovery.read_service(one, port=entry.get("port", 5432))
     entry["patroni"] = {key: value for key, value in told.items() if value != usual[key].default}
     risks = [*one.risks(server, discovery.ENDANGERED), *(_risks_of(one.size, _config(record)) if record else ())]
     if one.size > 1 and not writes:
@@ -56,7 +58,8 @@ def _under_patroni(one: Workload, server: Json, scope: str, record: Json | None)
     unseen = [] if role else ["the label of its leader: there is no primary just now, so look again in a minute"]
     if record is None:
         unseen = ["its failover settings, which are not kept in Kubernetes: `holdfast profile check` asks Patroni"]
-    return discovery.described(one, server, "which Patroni fails over", entry, risks, unseen, ports=[port])
+    found = discovery.described(one, server, "which Patroni fails over", entry, risks, unseen, ports=[port])
+    return replace(found, name=scope) if one.others else found
 
 
 def _port(one: Workload, server: Json) -> int:
