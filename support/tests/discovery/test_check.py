@@ -134,9 +134,17 @@ def test_missing_rights() -> None:
     assert any("may not patch pods/ephemeralcontainers" in one and "skipped" in one for one in found.lines())
 
 
-def test_what_only_a_run_finds_out_is_said() -> None:
-    (told,) = checked(databases()).open
-    assert told.startswith("Not checked here: whether a failover of orders could lose confirmed data.")
+def test_nothing_is_left_open_for_an_account_with_all_rights() -> None:
+    assert checked(databases()).open == []
+
+
+def test_a_profile_of_which_nothing_would_run() -> None:
+    api = databases()
+    made.run(api, "StatefulSet", "sessions", {}, 1)
+    body = {"promises": ["redis"], "cluster": {"namespace": NS}, "redis": {"sessions": {"statefulset": "sessions"}}}
+    found = check(api.cluster(), ExistingProvider([], ""), "sessions.yaml", Profile.model_validate(body))
+    assert (found.differences, found.exit_code) == ([], 19)
+    assert any(line.startswith("Nothing would run") for line in found.lines())
 
 
 def test_a_system_that_is_not_there_at_all() -> None:

@@ -167,7 +167,8 @@ def test_two_ingresses_that_share_a_name(tmp_path: Path) -> None:
     first = api.get("ingresses", "site", NS)
     rules = [{"host": "www.example.org", "http": {"paths": [path]}}]
     api.put("ingresses", "more", NS, spec={**first["spec"], "rules": rules}, status=first["status"])
-    assert profile(api, tmp_path).web["www.example.org"].workloads == ["site", "api"]
+    sites = profile(api, tmp_path).web.values()
+    assert [(site.page, site.workloads) for site in sites] == [("/", ["site"]), ("/api", ["api"])]
 
 
 def test_a_service_without_an_ingress(tmp_path: Path) -> None:
@@ -192,12 +193,13 @@ def test_an_autoscaler(memory: list[Any], tmp_path: Path) -> None:
 
 def test_a_whole_namespace_in_which_names_are_used_twice(tmp_path: Path) -> None:
     api = put_all(made.under_patroni(), made.under_cnpg(), made.watched_redis(), made.website())
-    for kind in ("Deployment", "StatefulSet"):
-        made.run(api, kind, "orders", {"image": "orders-app", "ports": [{"containerPort": 8000}]}, 1)
+    api.drop("ingresses", "site", NS)
+    made.run(api, "Deployment", "orders", {"image": "orders-app", "ports": [{"containerPort": 8000}]}, 1)
+    made.lead(api, "orders", 8000, app="orders")
     found = profile(api, tmp_path)
     assert found.promises == ["postgres", "redis", "web"]
     assert sorted(found.postgres) == ["orders database", "orders-db"]
-    assert sorted(found.workloads) == ["orders", "orders program", "site"]
+    assert sorted(found.workloads) == ["orders", "site"]
 
 
 def test_helpers_and_followers_are_no_databases() -> None:
@@ -209,12 +211,12 @@ def test_helpers_and_followers_are_no_databases() -> None:
     assert [(one.name, one.section) for one in seen(api).found] == [("orders-db", "postgres"), ("read", "")]
 
 
-def test_members_that_are_workloads_of_their_own_are_told_but_not_described() -> None:
+def test_members_that_are_workloads_of_their_own_are_one_database(tmp_path: Path) -> None:
     api = made.under_patroni()
     second = made.run(api, "StatefulSet", "orders-db-b", {"image": "postgres:17"}, 1)
     second["spec"]["template"]["metadata"]["labels"] = {"app": "orders-db"}
-    with pytest.raises(Refusal, match="nothing that a profile can describe: orders-db is a member"):
-        seen(api)
+    (database,) = profile(api, tmp_path).postgres.values()
+    assert (database.names, database.replicas) == (["orders-db", "orders-db-b"], 4)
 
 
 def test_a_system_that_is_asleep_is_described_as_it_is_awake(tmp_path: Path) -> None:

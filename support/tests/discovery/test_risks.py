@@ -93,7 +93,7 @@ RISKY = {
     "a silent master, by default": (made.watched_redis(), "RD-102, RD-103"),
     "no Sentinel": (
         spoilt(made.watched_redis(), lambda api: api.drop("deployments", "sessions-sentinel", NS)),
-        "RD-103",
+        "RD-108",
     ),
     "a forgetful Redis": (
         spoilt(
@@ -105,7 +105,9 @@ RISKY = {
     "evictions": (
         spoilt(
             made.watched_redis(more=QUICK),
-            lambda api: server(api, "statefulsets", "sessions").update(args=["--maxmemory-policy", "allkeys-lru"]),
+            lambda api: server(api, "statefulsets", "sessions").update(
+                args=["--appendonly", "yes", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"]
+            ),
         ),
         "RD-107",
     ),
@@ -155,9 +157,12 @@ def test_several_members_with_nobody_above_them() -> None:
     api = made.under_patroni()
     api.drop("configmaps", "orders-db-config", NS)
     database = discover(api.cluster(), NS, "").found[0]
-    assert database.unseen == ["whether patroni may fail it over, and how its members replicate"]
-    server(api, "statefulsets", "orders-db").update(image="postgres:17", env=[])
-    assert risks(api) == ["nothing fails it over: no other member takes over (PG-103)"]
+    assert "its failover settings, which are not kept in Kubernetes" in database.unseen[0]
+    server(api, "statefulsets", "orders-db").update(image="postgres:17", env=[], ports=[])
+    assert "which an operator fails over" in discover(api.cluster(), NS, "").found[0].what
+    for name in ("orders-db", "orders-db-repl"):
+        del api.get("services", name, NS)["spec"]["selector"]["role"]
+    assert risks(api) == ["nothing fails it over: writes stop until its primary is back (PG-111)"]
 
 
 def test_every_promise_that_is_named_is_in_the_catalogue() -> None:

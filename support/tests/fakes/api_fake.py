@@ -28,6 +28,8 @@ class FakeApi:
         self.failing: dict[str, ApiError] = {}  # part of a path -> what the server answers
         self.trusted = True  # otherwise nothing is allowed
         self.reviews: list[Mapping[str, str]] = []  # the rights that were asked for
+        self.calls: list[str] = []  # all of them
+        self.served: set[str] = set()  # further plurals that can be listed while there is no such object
 
     def cluster(self, context: str = "test") -> Cluster:
         """The real client over this server."""
@@ -53,6 +55,7 @@ class FakeApi:
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
         """One call."""
+        self.calls.append(f"{method} {path}")
         for part, error in self.failing.items():
             if part in path:
                 raise error
@@ -86,7 +89,7 @@ class FakeApi:
     def _plurals(self) -> set[str]:
         known = {"pods", "nodes", "configmaps", "leases", "namespaces", "persistentvolumeclaims"}
         known |= {"deployments", "statefulsets", "replicasets"}
-        return known | {where.rpartition("/")[2] for where, _ in self.objects}
+        return known | self.served | {where.rpartition("/")[2] for where, _ in self.objects}
 
 
 def selected(labels: Mapping[str, str], selector: str) -> bool:

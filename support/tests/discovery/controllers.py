@@ -1,0 +1,114 @@
+"""Loads manifests onto the API server in memory, and adds what controllers, scheduler and kubelet would.
+
+Annotations stand in for what operators do at run time:
+  on a pod template  stand/first: "k=v,k=v"  labels of the first pod;  stand/others: those of the others
+  on Endpoints       stand/pod: NAME         gets the address of that pod, at the port named by stand/port
+"""
+
+from __future__ import annotations
+
+from base64 import b64encode
+from collections.abc import Iterable, Iterator
+from copy import deepcopy
+from ipaddress import IPv4Address
+from pathlib import Path
+
+import yaml
+
+from holdfast.kube.kinds import kind_of_object
+from support.tests.discovery.arrangements import NS, RUNNING, SINCE, Json
+from support.tests.fakes.api_fake import FakeApi
+
+INSTALLATIONS = Path(__file__).with_name("installations")
+_NODES = ("node-1", "node-2", "node-3")
+_FIRST_POD = IPv4Address("198.18.0.10")
+_USUAL_PROBE = {"periodSeconds": 10, "failureThreshold": 3, "timeoutSeconds": 1}
+_WORKLOADS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet")
+
+
+def names() -> list[str]:
+    return sorted(file.stem for file in INSTALLATIONS.glob("*.yaml"))
+
+
+def manifests(name: str) -> list[Json]:
+    return list(yaml.safe_load_all((INSTALLATIONS / f"{name}.yaml").read_text(encoding="utf-8")))
+
+
+def named(documents: Iterable[Json], kind: str, name: str) -> Json:
+    return next(one for one in documents if (one["kind"], one["metadata"]["name"]) == (kind, name))
+
+
+def installed(documents: Iterable[Json]) -> FakeApi:
+    """A namespace that has agreed to faults, in which all of it runs and is ready."""
+    api, bodies = FakeApi(), deepcopy(list(documents))
+    api.served |= {"ingresses", "endpointslices", "networkpolicies", "services"}
+    api.put("namespaces", NS, metadata={"labels": {"holdfast.dev/faults": "allowed"}})
+    for node in _NODES:
+        api.put("nodes", node, spec={}, status={"conditions": RUNNING["conditions"]})
+    bodies += [made for body in bodies if body["kind"] in _WORKLOADS for made in _owned(body)]
+    pods = [body for body in bodies if body["kind"] == "Pod"]
+    for number, pod in enumerate(pods):
+        pod["metadata"].setdefault("labels", {})
+        pod["spec"].setdefault("nodeName", _NODES[number % len(_NODES)])
+        for probe in filter(None, (part.get("readinessProbe") for part in pod["spec"]["containers"])):
+            probe |= _USUAL_PROBE | probe
+        pod["status"] = RUNNING | {"podIP": str(_FIRST_POD + number)}
+    records = {body["metadata"]["name"]: body["metadata"] for body in bodies if body["kind"] == "Endpoints"}
+    bodies += [_slice(body, pods, records) for body in bodies if body["kind"] == "Service"]
+    for body in bodies:
+        _complete(body)
+        kind = kind_of_object(body)
+        api.put(f"{kind.api}/{kind.plural}", body["metadata"]["name"], NS, metadata=body.pop("metadata")).update(body)
+    return api
+
+
+def _complete(body: Json) -> None:
+    body["metadata"] = SINCE | body["metadata"] | {"labels": body["metadata"].get("labels") or {}}
+    if plain := body.pop("stringData", None):
+        body["data"] = (body.get("data") or {}) | {
+            key: b64encode(text.encode()).decode() for key, text in plain.items()
+        }
+    if body["kind"] == "Ingress":
+        body.setdefault("status", {"loadBalancer": {"ingress": [{"hostname": "lb.invalid"}]}})
+
+
+def _owned(body: Json) -> Iterator[Json]:
+    kind, name, spec = body["kind"], body["metadata"]["name"], body["spec"]
+    size = len(_NODES) if kind == "DaemonSet" else spec.setdefault("replicas", 1)
+    body["status"] = {"desiredNumberScheduled" if kind == "DaemonSet" else "readyReplicas": size}
+    metadata, owned = spec["template"]["metadata"], {"ownerReferences": [{"kind": kind, "name": name}]}
+    if kind == "Deployment":
+        own = deepcopy(spec)
+        labels = own["template"]["metadata"]["labels"] = metadata["labels"] | {"pod-template-hash": "1"}
+        made = {"name": f"{name}-1", "labels": labels, **owned}
+        yield (between := {"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": made, "spec": own})
+        yield from _owned(between)
+        return
+    for number in range(size):
+        more = (metadata.get("annotations") or {}).get("stand/others" if number else "stand/first", "")
+        labels = metadata["labels"] | dict(one.split("=") for one in more.split(",") if one)
+        labels |= {"statefulset.kubernetes.io/pod-name": f"{name}-{number}"} if kind == "StatefulSet" else {}
+        made = {"name": f"{name}-{number}", "labels": labels, **owned}
+        yield {"apiVersion": "v1", "kind": "Pod", "metadata": made, "spec": dict(spec["template"]["spec"])}
+
+
+def _slice(service: Json, pods: list[Json], records: Json) -> Json:
+    name, spec = service["metadata"]["name"], service["spec"]
+    spec.setdefault("clusterIP", "198.19.0.1")
+    if selector := spec.get("selector"):
+        behind = [pod for pod in pods if selector.items() <= pod["metadata"]["labels"].items()]
+    else:
+        chosen = records.get(name, {}).get("annotations", {}).get("stand/pod")
+        behind = [pod for pod in pods if pod["metadata"]["name"] == chosen]
+    containers = [part for pod in behind[:1] for part in pod["spec"]["containers"]]
+    numbers = {its.get("name"): its["containerPort"] for part in containers for its in part.get("ports") or []}
+    targets = {one.get("name", ""): one.setdefault("targetPort", one["port"]) for one in spec.get("ports") or []}
+    return {
+        "apiVersion": "discovery.k8s.io/v1",
+        "kind": "EndpointSlice",
+        "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}},
+        "ports": [{"name": key, "port": numbers.get(to) if isinstance(to, str) else to} for key, to in targets.items()],
+        "endpoints": [
+            {"addresses": [pod["status"]["podIP"]], "targetRef": {"name": pod["metadata"]["name"]}} for pod in behind
+        ],
+    }

@@ -1,0 +1,35 @@
+"""What a user does first: `discover`, then `profile check` of what it wrote."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cached_property
+from pathlib import Path
+
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.discovery.discover import discover
+from holdfast.profiles import load_profile
+from holdfast.runner.profile_check import Checked, check
+from holdfast.runner.tags import promise_ids
+from support.tests.discovery.arrangements import NS, Json
+from support.tests.discovery.controllers import installed
+
+
+class Trial:
+    def __init__(self, documents: Iterable[Json], folder: Path) -> None:
+        self.api = installed(documents)
+        self.seen = discover(self.api.cluster(), NS, "test")
+        self.told = "\n".join(self.seen.lines())
+        self.risks = [risk for one in self.seen.found for risk in one.risks]
+        self._file = folder / "found.yaml"
+        self._file.write_text(self.seen.profile(), encoding="utf-8")
+        self.profile = load_profile(str(self._file))
+
+    @cached_property
+    def checked(self) -> Checked:
+        return check(self.api.cluster(), ExistingProvider([], ""), str(self._file), self.profile)
+
+    @property
+    def would_run(self) -> list[str]:
+        """The promises of each scenario."""
+        return [promise for _, tags in self.checked.chosen for promise in promise_ids(tags)]
