@@ -69,7 +69,7 @@ class Released:
     def inject(self, cluster: Cluster) -> None:
         """Only the patch response distinguishes a no-op from a change that is reverted at once."""
         body = {"spec": {"template": self.change}}
-        for name in self._before:
+        for name in (self.deployment, *self.others):
             if self._is_original(name, cluster.patch(self.workload, name, body, self.namespace, how="strategic")):
                 raise unsafe_target(
                     f"Not judged: {name} is described as before, although {self.what} was released.",
@@ -124,7 +124,7 @@ class Released:
         return [{"op": "replace", "path": _TEMPLATE, "value": self._before[name]["spec"]["template"]}]
 
     def _is_original(self, name: str, body: Json) -> bool:
-        return bool(body["spec"]["template"] == self._before[name]["spec"]["template"])
+        return name in self._before and body["spec"]["template"] == self._before[name]["spec"]["template"]
 
     def _observed(self, cluster: Cluster, *, same: bool) -> Any:
         def look(_: Deadline) -> bool:
