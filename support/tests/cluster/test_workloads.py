@@ -70,6 +70,6 @@ def test_a_machine_counts_only_if_instances_can_go_there(spec: dict[str, Any], u
     cluster.objects["nodes", None, "one"]["spec"] = spec
     for number in range(3):
         cluster.objects["pods", NS, f"db-{number}"]["spec"] = {"nodeName": used}
-    profile = fake(cluster=fake(namespace=NS), entries=PARTS)
+    profile = fake(cluster=fake(namespace=NS), entries=PARTS, web={})
     lacking = Needs(cluster.as_cluster(), fake(), profile).lacking(needs(["needs.nodes.3"]))
     assert lacking == ("" if counts else "needs 3 nodes, 2 are ready and neither cordoned nor tainted")

@@ -39,6 +39,8 @@ from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.redis import memory
 from holdfast.stores.redis.faults import ClientsPaused
 from holdfast.stores.redis.kind import RedisStore
+from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.sentinels import Sentinels
 from holdfast.stores.redis.view import agrees_on_one_master
 from support.tests.components.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
 from support.tests.components.test_shop_views import CACHE, POD, watched
@@ -139,13 +141,13 @@ def _asynchronous(ask: Any) -> Any:
 
 def test_an_instance_is_called_by_its_name_also_after_it_has_another_address() -> None:
     pods = [POD]
-    traffic = Traffic(fake(), "l", "direct", members=fake(pods=lambda: pods))
+    traffic = Traffic(fake(), "l", "direct", members=fake(pods=lambda: pods, aliases={"announced": "db-0"}))
 
     def names(*addresses: str) -> list[str]:
         attempts = [Attempt("direct", seq, 0, 0, 0, "ok", answered_by=one) for seq, one in enumerate(addresses)]
         return [one.answered_by for one in traffic.named(attempts)]
 
-    assert names("10.0.0.1") == ["db-0"]
+    assert names("10.0.0.1", "announced") == ["db-0", "db-0"]
     pods[:] = [replace(POD, ip="10.0.0.9")]
     assert names("10.0.0.1", "10.0.0.9", "10.0.0.7", "") == ["db-0", "db-0", "10.0.0.7", ""]
 
@@ -212,11 +214,11 @@ def test_a_master_that_is_known_by_its_address_is_as_good_as_one_with_a_name() -
 
 
 def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
-    entry = fake(password="", port=6379, container="redis")
+    entry = RedisSection.model_validate({"statefulset": "db", "container": "redis"})
     system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=fake(entry=lambda _: entry))
     made = RedisStore(system, "cache")
     made.pods = lambda: [POD]  # type: ignore[method-assign]
-    made.ask_server = answer  # type: ignore[method-assign]
+    made.ask = answer  # type: ignore[method-assign]
     return made
 
 
@@ -314,11 +316,10 @@ def test_without_a_system_of_its_own_a_platform_has_no_promise_that_always_holds
 def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
     asked: list[Any] = []
     observer = fake(ask_redis=lambda *words, **_: asked.append(words))
-    redis: Any = fake(
-        sentinels=fake(password="watch"), sentinel=fake(port=26380), system=fake(observer=observer), password="data"
-    )
-    RedisStore.ask_sentinel(redis, fake(ip="10.0.0.1"), ["PING"])
-    assert asked == [("10.0.0.1", 26380, "watch", [["PING"]])]
+    entry = SentinelSection.model_validate({"statefulset": "watchers", "port": 26380, "password": "cache/watch"})
+    system: Any = fake(observer=observer, secret={"cache/watch": "watch"}.get, profile=fake(entry=lambda _: entry))
+    RedisStore.ask_sentinel(fake(sentinels=Sentinels(system, "cache watcher")), fake(ip="10.0.0.1"), ["PING"])
+    assert asked == [("10.0.0.1", 26380, "watch", (["PING"],))]
 
 
 def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:

@@ -19,6 +19,7 @@ from holdfast.stores.redis.view import CacheView, Server
 from holdfast_examples.jewelry_shop.binding.background import jobs, queued_work
 from holdfast_examples.jewelry_shop.binding.sales import baskets
 from holdfast_examples.jewelry_shop.binding.sign_in import web_session
+from support.tests.components.test_shop_views import watcher
 
 POD = Pod("redis-0", "u0", "10.0.0.1", "n1", True, "r1", {}, 0, False, "")
 
@@ -157,7 +158,7 @@ def test_too_few_looks_prove_nothing(samples: list[roles.Sample]) -> None:
 
 def test_the_restarted_server_must_follow_the_master_of_before() -> None:
     first, second = Server(POD, "slave", [], "up"), Server(replace(POD, name="redis-1"), "master", [], "")
-    watching: Any = [type("W", (), {"master": "redis-1.headless", "pod": POD})()] * 3
+    watching = [watcher(0, master="redis-1.headless")] * 3
     matcher = roles.takes_its_place(RESTARTED)
     assert matcher.matches(CacheView([first, second], watching, 2))
     assert "redis-0 is master" in mismatch(matcher, CacheView([replace(first, role="master"), second], watching, 2))
@@ -359,7 +360,7 @@ def test_without_a_system_a_value_is_written_to_the_master_itself() -> None:
             return ["OK"]
         return [kept[commands[0][1]], 59_000]
 
-    view = CacheView([Server(POD, "master", [], "")], [type("W", (), {"master": "redis-0", "pod": POD})()], 2)
+    view = CacheView([Server(POD, "master", [], "")], [watcher(0, master="redis-0")], 2)
     cache = SimpleNamespace(view=lambda: view, ask_server=ask_server, keys_of=lambda *_: list(kept))
     world: Any = SimpleNamespace(installation=SimpleNamespace(cache=cache))
     keeper, value = durability.DirectValueClient(), durability.Value("v", "x")
@@ -371,7 +372,7 @@ def test_without_a_system_a_value_is_written_to_the_master_itself() -> None:
 def test_work_proves_nothing_when_the_master_has_stayed() -> None:
     story: Any = type("Story", (), {"leader": POD})
     other = Server(replace(POD, name="redis-1"), "master", [], "")
-    named: Any = [type("W", (), {"master": name, "pod": POD})() for name in ("redis-1", "redis-1", "redis-0")]
+    named = [watcher(0, master=name) for name in ("redis-1", "redis-1", "redis-0")]
     queued_work.demand_other_master(story, CacheView([other], named, 2))
     for view in (CacheView([Server(POD, "master", [], "")], named[2:], 2), CacheView([], named, 2)):
         with pytest.raises(Unknown):

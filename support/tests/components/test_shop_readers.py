@@ -59,7 +59,8 @@ class Memory:
         self.deleted.append(name)
 
     def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:
-        return ExecResult("/var/lib/redis\n", "", 0) if command[0] == "findmnt" else self.told
+        mounts = "/var/lib/redis\n36 35 98:0 / /var/lib/redis rw\n"
+        return ExecResult(mounts, "", 0) if "mountinfo" in " ".join(command) else self.told
 
     def allowed(self, *_: Any) -> bool:
         return self.may
@@ -108,6 +109,7 @@ def system_of(memory: Memory) -> Any:
         secret_lengths={},
         own=Own(**PROFILE.own),
         namespace="shop",
+        subject="",
         parts=Parts(cluster, PROFILE),
         configured=lambda _: "1.0.0",
         versions=lambda: VERSIONS,
@@ -204,14 +206,18 @@ def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> Non
         "spec": {"volumeName": "pv", "resources": {"requests": {"storage": "256Mi"}}},
         "status": {"phase": "Bound", "capacity": {"storage": "256Mi"}},
     }
-    memory.objects["persistentvolumeclaims"] = [body, {**body, "metadata": {"name": "old"}}]
-    seen = volumes.read_claims(system_of(memory))
+    others = ("data-redis-7", "backups", "backups-0")
+    memory.objects["persistentvolumeclaims"] = [body, *({**body, "metadata": {"name": name}} for name in others)]
+    system = system_of(memory)
+    seen = volumes.read_claims(system)
     claims = {claim.name: claim for claim in seen.claims}
     assert claims["data-redis-0"].complaints() == []
     assert claims["data-redis-1"].complaints() == [
         "cache data is not on a persistent volume: claim data-redis-1 is missing"
     ]
-    assert seen.unused == ["old"]
+    assert seen.unused == ["data-redis-7"], "a claim of a backup is mounted only while its Job runs"
+    system.subject = "cache"
+    assert volumes.read_claims(system).unused == [], "a general promise allows what a scale-down has left"
 
 
 @pytest.mark.parametrize(

@@ -272,7 +272,7 @@ CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
     (lambda: watched(quorum=1), "has no quorum"),
     (lambda: watched(quorum_ok=False), "has no quorum"),
     (lambda: watched(tilted=True), "TILT mode"),
-    (lambda: watched(master="10.0.1.0"), "names the master by address"),
+    (lambda: watched(master="10.0.1.1"), "the Sentinels name another"),
     (lambda: watched(error="does not answer"), "does not answer"),
     (lambda: replace(CACHE, watchers=CACHE.watchers[:2]), "2 Sentinels instead of 3"),
     (lambda: replace(CACHE, watchers=[watcher(0), watcher(1), watcher(2, master="redis-1.x")]), "the Sentinels name"),

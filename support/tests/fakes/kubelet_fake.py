@@ -1,4 +1,4 @@
-"""Real servers on this machine: the observer's agent, and an API server that forwards a port to it as a kubelet does."""
+"""Real servers on this machine: the observer's agent, and an API server that forwards a port to it."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class _Forwarding(_Handler):
     def _ways(self) -> Ways:
         return self.server.ways  # type: ignore[attr-defined,no-any-return]
 
-    def do_GET(self) -> None:
+    def do_GET(self) -> None:  # noqa: N802
         if "/proxy/" in self.path:
             self._proxy()
         elif "/portforward?" not in self.path:
@@ -84,7 +84,7 @@ class _Forwarding(_Handler):
             with contextlib.suppress(OSError, struct.error):  # the caller has hung up
                 self._forward(struct.pack("<H", int(self.path.rpartition("ports=")[2])))
 
-    def do_POST(self) -> None:
+    def do_POST(self) -> None:  # noqa: N802
         if "/proxy/" in self.path:
             self._proxy()
         else:

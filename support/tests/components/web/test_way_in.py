@@ -65,7 +65,8 @@ def test_a_policy_against_the_observer_is_unknown_with_its_remedy(
 ) -> None:
     fence(home, *peers)
     with pytest.raises(
-        Unknown, match=r"NetworkPolicy deny in home does not let it in\. Add .*metadata\.name: holdfast"
+        Unknown,
+        match=r'deny in home does not let it in\..*\.name": "holdfast".*"port": 8000.*kubectl apply',
     ):
         ingress_nodes.visit(answering(tmp_path, home, answer))
 
