@@ -4,6 +4,8 @@
 any:
   # Programs that may be named after a store or listen on its port, but are not one.
   helpers: exporter|bouncer|pgpool|pgcat|odyssey|proxy|predixy|admin|backup|backrest|insight|commander|postgrest
+  # Commands of a pod that has the image of a store only for its client programs.
+  clients: \b(sleep\s+(inf|\d{4})|tail\s+-f\s+/dev/null)
   # Labels that a controller sets at run time, and their values.
   role_labels: (?i).*role|ismaster|rollouts-pod-template-hash|redis_setup_type
   leading: master|primary|true

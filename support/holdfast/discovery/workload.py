@@ -106,12 +106,15 @@ class Workload:
     @cached_property
     def pods(self) -> Sequence[Json]:
         """Its pods, except finished and terminating ones."""
-        owners = {(self.kind, self.name)}
-        own = [
-            pod
-            for pod in self.around.index("pods").selected(self.body["spec"]["selector"])
-            if any(one[0] == "ReplicaSet" or one in owners for one in _owners(pod)) and _lives(pod)
-        ]
+        sets = self.around.index("replicasets").by_name
+
+        def owns(body: Json) -> bool:
+            """The selector of a stable Deployment may match its canary, too. An unread ReplicaSet counts as own."""
+            between = (name for kind, name in _owners(body) if kind == "ReplicaSet")
+            return (self.kind, self.name) in _owners(body) or any(one not in sets or owns(sets[one]) for one in between)
+
+        selected = self.around.index("pods").selected(self.body["spec"]["selector"])
+        own = [pod for pod in selected if owns(pod) and _lives(pod)]
         return [*own, *(pod for one in self.others for pod in one.pods)]
 
     @cached_property
@@ -182,7 +185,8 @@ class Workload:
             words = f"{program_of(container)} {self.sources(container).command}"
             ports = [one["containerPort"] for one in container.get("ports", [])]
             known = port in ports or (names.search(words.replace("\n", " ")) and other not in ports)
-            helps = pattern("any.helpers").search(program_of(container))
+            idles = not ports and not self.services and pattern("any.clients").search(words)
+            helps = idles or pattern("any.helpers").search(program_of(container))
             if known and not helps and not self._is_private(container):
                 return dict(container)
         return None

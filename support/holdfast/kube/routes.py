@@ -83,10 +83,11 @@ def _of_ingress(body: Json) -> Iterator[Route]:
 
 
 def _of_http_route(body: Json, gateway: Gateway) -> Iterator[Route]:
-    spec = body["spec"]
+    spec, home = body["spec"], body["metadata"].get("namespace")
     for rule in spec.get("rules") or []:
         paths = [one.get("path", {}).get("value") for one in rule.get("matches") or [{}]]
         backends = [one for one in rule.get("backendRefs") or [] if one.get("kind", "Service") == "Service"]
+        backends = [one for one in backends if one.get("namespace", home) == home]
         for host in spec.get("hostnames") or [""]:
             for path, backend in ((path, one) for path in paths for one in backends if one.get("weight", 1)):
                 route = Route(body, "HTTPRoute", host, _plain(path), backend["name"], backend.get("port", ""))

@@ -194,3 +194,27 @@ def test_the_number_of_calls_does_not_grow_with_the_workloads(tmp_path: Path, pu
         return of_discover, len(found.api.calls) - of_discover
 
     assert calls(40) == calls(10)
+
+
+def test_a_pod_that_only_has_the_client_programs_is_no_database(tmp_path: Path) -> None:
+    toolbox = served("Deployment", "toolbox", POSTGRES | {"command": ["sleep", "infinity"]})[:1]
+    del server_of(toolbox, "Deployment", "toolbox")["ports"]
+    found = Trial([*toolbox, *served("Deployment", "site", WEB)], tmp_path)
+    assert (found.profile.postgres, found.seen.not_understood) == ({}, ["toolbox"])
+
+
+def test_a_canary_that_the_stable_selector_matches_is_counted_once(tmp_path: Path) -> None:
+    canary = served("Deployment", "canary", WEB, labels={"app": "site", "track": "canary"})[:1]
+    found = Trial([*served("Deployment", "site", WEB), *canary], tmp_path)
+    assert (found.profile.workloads["site"].replicas, found.checked.differences) == (2, [])
+    assert "WB-106" not in found.told
+
+
+def test_an_http_route_takes_scheme_port_and_address_from_its_gateway(tmp_path: Path) -> None:
+    documents = manifests("httproute")
+    route = named(documents, "HTTPRoute", "shop")
+    route["spec"]["rules"].append({"backendRefs": [{"name": "internal", "namespace": "another", "port": 80}]})
+    listeners = [{"name": "plain", "protocol": "HTTP", "port": 80}, {"name": "tls", "protocol": "HTTPS", "port": 8443}]
+    gateway = one("Gateway", "gateway", spec={"listeners": listeners}, status={"addresses": [{"value": "192.0.2.7"}]})
+    (site,) = Trial([*documents, gateway | {"apiVersion": route["apiVersion"]}], tmp_path).profile.web.values()
+    assert (site.url, site.address, site.workloads) == ("https://shop.example.org:8443", "192.0.2.7:8443", ["shop"])
