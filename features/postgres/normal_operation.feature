@@ -7,7 +7,7 @@ Feature: A database that is ready for the loss of its leader
 
   Rule: In normal operation one database leads, and the others can take over at any time
 
-    @PG-101 @smoke @critical @needs.postgres.failover
+    @PG-101 @smoke @critical @needs.postgres.replication
     Scenario: Every database names the same leader and copies it
       When the leader of the database is looked up
       Then there is exactly one leader

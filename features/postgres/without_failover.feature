@@ -26,11 +26,3 @@ Feature: A database that nothing takes over from
         | loss                      |
         | crashes                   |
         | is killed without warning |
-
-  Rule: Its copies follow it
-
-    @PG-101 @smoke @needs.postgres.copies_only
-    Scenario: Every copy follows the one database that accepts changes
-      When the leader of the database is looked up
-      Then there is exactly one leader
-      And all others copy it

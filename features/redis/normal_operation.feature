@@ -8,7 +8,7 @@ Feature: A cache that is ready for the loss of its leader
 
   Rule: In normal operation one cache server leads, and the others can take over at any time
 
-    @RD-101 @smoke @critical @needs.redis.failover
+    @RD-101 @smoke @critical @needs.redis.replication
     Scenario: All cache servers and watchers name the same leader
       When the leader of the cache is looked up
       Then there is exactly one leader

@@ -26,11 +26,3 @@ Feature: A cache that nothing takes over from
         | loss                      |
         | crashes                   |
         | is killed without warning |
-
-  Rule: Its copies follow it
-
-    @RD-101 @smoke @needs.redis.copies_only
-    Scenario: Every copy follows the one cache server that accepts changes
-      When the leader of the cache is looked up
-      Then there is exactly one leader
-      And all others copy it

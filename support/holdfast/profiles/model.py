@@ -25,7 +25,7 @@ _ABSENT = {
     "failover": "the profile names nothing that fails it over",
     "no_failover": "it is for a store without failover",
     "copies": "it has no replica",
-    "copies_only": "it is for a store with replicas and without failover",
+    "replication": "it has no replica",
     "switchover": "holdfast cannot ask it for a switchover",
 }
 

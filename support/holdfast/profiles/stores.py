@@ -58,9 +58,9 @@ class StoreSection(Server):
         return self.least > 1
 
     @property
-    def copies_only(self) -> bool:
-        """Whether it has replicas, and nothing would promote one."""
-        return self.copies and not self.failover
+    def replication(self) -> bool:
+        """Whether it can be asked which member leads."""
+        return self.copies or bool(self.failover)
 
     @property
     def failover(self) -> object:

@@ -87,7 +87,7 @@ KIND = Kind(
         "failover": "a PostgreSQL with a failover manager",
         "no_failover": "a PostgreSQL without a failover manager",
         "copies": "a PostgreSQL with replicas",
-        "copies_only": "a PostgreSQL with replicas and without a failover manager",
+        "replication": "a PostgreSQL with replicas or with a failover manager",
         "backup": "a PostgreSQL whose backups the profile names",
         **{key: f"a PostgreSQL with the key `{key}`" for key in MANAGERS},
     },

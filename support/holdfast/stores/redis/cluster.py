@@ -22,10 +22,11 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.access import access_denied
-from holdfast.stores.redis import shards
+from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
 from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
+from holdfast.stores.redis.probe import short_name
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.sentinels import Sentinels as Sentinels
 from holdfast.stores.redis.view import (
@@ -107,6 +108,7 @@ class Redis(Answering, Store):
         if sum(one.role == "master" for one in servers) > 1:  # breaks the promise, even if others are unreachable
             return CacheView(servers, self.sentinels.views(), self.sentinel.quorum)
         watchers = self.watchers()
+        self.aliases |= {short_name(w.master): one.pod.name for one in servers for w in watchers if w.names(one)}
         missed = [
             one.pod.name for one in servers if any(w.misses_master and names_pod(w.master, one.pod) for w in watchers)
         ]
@@ -149,6 +151,15 @@ class Redis(Answering, Store):
     def ask_sentinel(self, pod: Pod, *commands: Sequence[str]) -> list[Any]:
         """Commands to one Sentinel on one connection. ObserverError: no answer; RespError: refused."""
         return self.sentinels.ask(pod.ip, *commands)
+
+    def demand_rights(self, master: Pod) -> None:
+        """AccessDenied: if its ACL user may not do what the writers do. Nothing is written: there is no such key."""
+        waits = [["WAIT", "0", "1"]] if self.entry.failover else []
+        try:
+            self.ask(master.ip, ["SET", self.key("tried"), "", "XX"], ["MGET", self.key("tried")], *waits)
+        except (ObserverError, RespError) as error:  # whatever else is wrong, the writers measure it
+            if isinstance(error, RespError) and error.code == "NOPERM":
+                authentication.demand(self.name, master.name, "", error, proven=False, user=self.entry.user)
 
     def setting(self, pod: Pod, name: str) -> str | None:
         """By CONFIG GET; None where that is renamed or forbidden, or does not know it."""
@@ -206,7 +217,8 @@ class Redis(Answering, Store):
         if not (pods := self.ready_pods()):
             raise Unknown(f"no server of {self.name} is ready to tell its settings")
         found = []
-        for pod in [self.leading_pod()] if self.entry.copies_only and not self.entry.cluster else pods:
+        fixed = self.entry.copies and not (self.entry.failover or self.entry.cluster)  # no replica is ever promoted
+        for pod in [self.leading_pod()] if fixed else pods:
             try:
                 risk = self._risk(pod)
                 found += [(str if risk == _UNWRITTEN else Final)(f"{pod.name} {risk}")] if risk else []

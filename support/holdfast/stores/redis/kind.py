@@ -38,6 +38,7 @@ class RedisStore(Redis):
         if self.entry.way_in:
             named, found = self.reached(view.servers)
             found = found or ([] if named == view.master.pod.name else [f"{self.entry.way_in} leads to no master"])
+        self.demand_rights(view.master.pod)
         places = [(view.master.pod.ip, 0)]
         places += [(one.master, int(one.port)) for one in view.watchers[:1] if not self.entry.way_in]
         for host, port in places:
@@ -104,7 +105,7 @@ KIND = Kind(
         "sentinel": "a Redis that Sentinels watch",
         "failover": "a Redis that Sentinels, an operator or its own cluster fail over",
         "no_failover": "a Redis that nothing fails over",
-        "copies_only": "a Redis with replicas that nothing fails over",
+        "replication": "a Redis with replicas or with failover",
         "watcher_apart": "a Sentinel that can be stopped without a server",
         "freezing": "a Redis that can be made to hang",
     },
