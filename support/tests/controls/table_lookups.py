@@ -12,6 +12,7 @@ from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.stores.leaders import Leader
 from holdfast.stores.postgres.backup import LatestBackup
 from holdfast.stores.postgres.kind import PostgresStore
+from holdfast.stores.postgres.slots import KeptWal
 from holdfast.stores.postgres.view import ClusterView
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.memory import Memory
@@ -28,7 +29,7 @@ from support.tests.components.test_shop_views import ADDRESS, CACHE, DATABASE, r
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 
-_SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, sentinel=True), "sentinel": fake(least=3)}
+_SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, copies=True), "is_watched": True, "_watching": 3}
 
 
 def _database(view: ClusterView) -> Leader:
@@ -46,7 +47,7 @@ def _cache(view: CacheView) -> Leader:
 def _kept(*places: bool) -> Leader:
     """Servers of which some keep on disk what they have."""
     pods = [fake(name=f"redis-{number}", kept=kept) for number, kept in enumerate(places)]
-    store: Any = fake(ready_pods=lambda: pods, _risk=lambda pod: "" if pod.kept else "keeps nothing on disk")
+    store: Any = fake(ready_pods=lambda: pods, _risk=lambda pod: "" if pod.kept else "keeps nothing", **_SERVERS)
     return Leader(fake(risks=partial(RedisStore.risks, store)))
 
 
@@ -59,6 +60,7 @@ _STRICTER = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"
 _RULES = HpaRules(VIEW, SHOP)
 _ROOMY = Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
 _BACKUP = LatestBackup("nightly", timedelta(hours=24), timedelta(hours=25))
+_KEPT_WAL = KeptWal([("db_1", False)], limit=512, always=128, volume=1024)
 _NEEDED = [attempt(OK), attempt(OK, caller=WATCHER, part="cache watcher")]
 _TWO_MASTERS = replace(CACHE, servers=[server(0, "master"), server(1, "master"), server(2, "slave")])
 _NO_COPY_WAITED_FOR = replace(DATABASE, replication=replication(sync_state="async"))
@@ -80,6 +82,7 @@ CONTROLS: dict[str, Control] = {
         **{"replication_at_rest.newest_write": None},
     ),
     "memory of a cache": looked_at("memory.read_memory", [_ROOMY], [replace(_ROOMY, evicted=1)]),
+    "changes kept for a copy": looked_at("slots.read", _KEPT_WAL, replace(_KEPT_WAL, limit=-1)),
     "latest backup": thing(_BACKUP, replace(_BACKUP, age=timedelta(hours=26))),
     "resource limits": thing(_AGREED, budget_of(seen_quota(pods="31"))),
     "second rule of sizes": thing(_AGREED, replace(_AGREED, ranges=[_STRICTER, *_AGREED.ranges])),

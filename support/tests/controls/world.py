@@ -93,6 +93,7 @@ class ControlWorld:
     def _make_store(self, dummy: Any, kind: type, entry: Any) -> None:
         """What a store judges is real; what it sees is up to the control."""
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
+        dummy.holding = entry.least
         for name in _JUDGING:
             setattr(dummy, name, partial(getattr(kind, name), dummy))
 

@@ -57,6 +57,15 @@ Feature: Every sentence about any database or cache can fail
       | well   |
       | broken |
 
+  Scenario Outline: The changes kept for a copy
+    Given a shop whose "changes kept for a copy" is "<state>"
+    Then a copy that stays away cannot fill the disk of the leader
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
   Scenario Outline: The latest backup
     Given a shop whose "latest backup" is "<state>"
     Then they are exactly as agreed
