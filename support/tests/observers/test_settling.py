@@ -51,7 +51,7 @@ def test_what_is_still_under_way_is_left_out_of_the_verdict() -> None:
     assert settle([*attempts[:-1], replace(attempts[-1], outcome="open")]) == (200, attempts[-1].start)
 
 
-@pytest.mark.parametrize("outcome", ["fail", "info", "uncopied"])
+@pytest.mark.parametrize("outcome", ["fail", "info"])
 def test_a_failure_begins_the_count_anew(outcome: Outcome) -> None:
     attempts = sales(250)
     attempts[100] = replace(attempts[100], outcome=outcome, end=attempts[240].start)

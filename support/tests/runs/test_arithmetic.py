@@ -48,8 +48,9 @@ def services(draw: st.DrawFn) -> Service:
     for seq in range(int((up + 12) / slot)):
         start = seq * slot
         end = start + chance.uniform(0, slowest)
-        failed: Outcome = chance.choice(["fail", "info", "uncopied"])
-        outcome: Outcome = failed if down <= chance.uniform(start, end) < up else "ok"
+        failed: Outcome = chance.choice(["fail", "info"])
+        served: Outcome = chance.choice(["ok", "uncopied"])
+        outcome: Outcome = failed if down <= chance.uniform(start, end) < up else served
         attempts.append(Attempt("p", seq, start, start, end, outcome))
     return Service(down, up, slot, slowest, attempts)
 
