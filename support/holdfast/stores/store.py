@@ -14,7 +14,7 @@ from holdfast.clients.sql import SqlClient
 from holdfast.discovery import namespace, workload
 from holdfast.faults.base import Fault
 from holdfast.kube import Cluster
-from holdfast.kube.workloads import is_on_claim
+from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
 from holdfast.observer.ledger import LedgerVerdict, StoredRow
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.profiles import Profile
@@ -170,9 +170,13 @@ class Store(Workload, ABC):
         """Names the members whose data lies on no PersistentVolumeClaim; empty when all data outlives its pod."""
         if not (pods := among or self.ready_pods()):
             raise Unknown(f"no member of the {self.name} is ready to tell where it keeps its data")
-        folder, container = self.data_folders(pods[0])[0], self.entry.container
-        bodies = self.system.parts.bodies(self.name)
-        lost = sorted(body["metadata"]["name"] for body in bodies if not is_on_claim(body, container, folder))
+        folders, container = self.data_folders(pods[0]), self.entry.container
+        lost = sorted(
+            body["metadata"]["name"]
+            for body in self.system.parts.bodies(self.name)
+            # Where a member does not tell its folder, any lasting volume will do.
+            if (not is_on_claim(body, container, folders[0]) if folders else mounts_only_ephemeral(body, container))
+        )
         lost = [name for name in lost if not among or name in [pod.name for pod in among]]
         return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(lost)}"] if lost else []
 

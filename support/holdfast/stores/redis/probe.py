@@ -38,7 +38,7 @@ class CacheProbe(LedgerProbe):
         except (OSError, EOFError, TimeoutError, Refused) as error:
             return Result("fail", f"not connected: {str(error) or 'time is over'}")
         try:
-            return await self._write(connection, seq, end, "" if self._host else _short_name(host))
+            return await self._write(connection, seq, end, "" if self._host else short_name(host))
         finally:
             connection.close()
 
@@ -92,7 +92,8 @@ async def _own_address(connection: Redis) -> str:
     return found[1] if found and not found[1].startswith(("127.0.0.", "::1")) else ""
 
 
-def _short_name(host: str) -> str:
+def short_name(host: str) -> str:
+    """What a confirmation calls the master that was named so."""
     return host if host.replace(".", "").isdigit() else host.split(".", 1)[0]
 
 

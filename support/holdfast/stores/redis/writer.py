@@ -50,6 +50,8 @@ def write_copied(system: Installation) -> Traffic:
     """Starts a writer that finds the master as programs do."""
     ledger, redis = new_ledger(system), redis_of(system)
     view = redis.view()  # which tells at once if the suite is kept out
+    if redis.entry.user and view.master:
+        redis.demand_rights(view.master.pod)
     settings = {**redis.login, **_way(redis, view), "prefix": redis.key(""), "waits": bool(redis.entry.failover)}
     probe = StoreProbe(_PROBE, CACHE, system.capped(_RATE), ledger, settings)
     return CacheWriters(system.observer.start(ProbePlan([probe], LONGEST_S)), ledger, CACHE, members=redis)
