@@ -17,6 +17,10 @@ FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
 MONITOR = "GRANT pg_monitor TO {user};"
 # libpq gives no SQLSTATE for a connection that fails. The first that fits counts.
 _REMEDIES = {
+    # First, since libpq then tries without TLS, and tells that refusal, too.
+    r"requires a valid client certificate|alert (unknown ca|decrypt error|(bad |unsupported )?certificate)": (
+        "Name a client certificate that it trusts: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
+    ),
     r"password authentication failed|no password supplied|SASL authentication failed": (
         "Put the password of {user} into the Secret {secret}, or correct `account.secret` and `account.user`."
     ),
@@ -27,9 +31,6 @@ _REMEDIES = {
         "CREATE DATABASE {database} OWNER {user}; or correct `account.database`."
     ),
     r"permission denied for database": "GRANT CONNECT ON DATABASE {database} TO {user};",
-    r"requires a valid client certificate|certificate required": (
-        "Name a client certificate: `tls: {{certificate: <secret>/<key>, key: <secret>/<key>}}`."
-    ),
     r"server does not support SSL": "Remove the key `tls` from the profile.",
     r"pg_hba\.conf|certificate|authentication (failed|method)": (
         "Put this line at the top of pg_hba.conf: host {database} {user} <the pods' CIDR> scram-sha-256"
@@ -55,7 +56,8 @@ def of_proxy(database: Postgres, error: QuestionFailed) -> AccessDenied | None:
 
 def filled(remedy: str, account: model.Account) -> str:
     """A remedy with the names of an account, as SQL needs them."""
-    return remedy.format(user=_name(account.user), database=_name(account.database), secret=account.secret)
+    secret = account.secret or "<secret>/<key>"
+    return remedy.format(user=_name(account.user), database=_name(account.database), secret=secret)
 
 
 def _name(word: str) -> str:

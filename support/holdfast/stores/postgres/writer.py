@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from holdfast.clients.sql import place_of
+from holdfast.base.waiting import Deadline
+from holdfast.clients.sql import QuestionFailed, place_of
 from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import postgres_of
+from holdfast.stores.store import LOOK_S
 
 _RATE = 10.0  # writes per second: new connections, each costs the primary a process
 # Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
@@ -63,7 +65,11 @@ def write(system: Installation) -> Traffic:
     database.demand_access()
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
-    database.own_table.make(ledger)
+    try:
+        database.own_table.make(ledger)
+    except QuestionFailed:
+        database.view(Deadline(LOOK_S))  # which tells if a pooler keeps the suite out
+        raise
     probe = direct_probe(system, DIRECT, database.leader_address, ledger, system.capped(_RATE))
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
