@@ -1,12 +1,14 @@
-"""The PostgreSQL that the tests of this folder share. Each test takes back what it changes."""
+"""The servers that the tests of this folder use. Each test takes back what it changes in a shared one."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from support.tests.stores.postgres_lab import Members, running
+from support.tests.stores.redis_lab import Servers, lab
 
 
 @pytest.fixture(scope="session")
@@ -15,4 +17,11 @@ def members() -> Iterator[Members]:
     with running() as made:
         for member in (0, 1):
             made.configure("fsync", "on", member)
+        yield made
+
+
+@pytest.fixture
+def servers(tmp_path: Path) -> Iterator[Servers]:
+    """Room for Redis servers of the test's own."""
+    with lab(tmp_path) as made:
         yield made

@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import socket
 import ssl
 import subprocess
 import tempfile
 import threading
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
@@ -22,11 +23,25 @@ import yaml
 from holdfast.scenario.world import World
 from support.tests.components.test_one_database import over
 from support.tests.running.test_settings import written
-from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, until
+from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, address, free_port, until
 
-_USER = "postgres" if os.getuid() == 0 else None  # the server refuses to run as root
-_SETTINGS = "wal_level=logical\nshared_buffers=8MB\nautovacuum=off\nfsync=off\nwal_retrieve_retry_interval=100ms\n"
-_HBA = "local all all trust\nlocal replication all trust\nhost all outcast all reject\nhost all all all scram-sha-256\n"
+USER = "postgres" if os.getuid() == 0 else None  # the server refuses to run as root
+_SETTINGS = """
+wal_level=logical
+wal_keep_size=8MB
+shared_buffers=8MB
+autovacuum=off
+fsync=off
+wal_retrieve_retry_interval=100ms
+"""
+_HBA = """
+local all all trust
+local replication all trust
+host replication all all trust
+host all outcast all reject
+hostssl all certified all cert map=lab
+host all all all scram-sha-256
+"""
 _ACCOUNTS = (
     f"CREATE ROLE holdfast LOGIN PASSWORD '{PASSWORD}' IN ROLE pg_monitor",
     f"CREATE ROLE app LOGIN PASSWORD '{PASSWORD}'",
@@ -37,7 +52,7 @@ _ACCOUNTS = (
 
 
 class Members:
-    """The two servers, as their administrator has them."""
+    """The servers, as their administrator has them."""
 
     def __init__(self, folder: Path) -> None:
         self.folder, self.port, self.api = folder, free_port(), 0
@@ -46,15 +61,15 @@ class Members:
         """One of PostgreSQL's programs."""
         programs = sorted(Path("/usr/lib/postgresql").glob("*/bin"))
         assert programs, "PostgreSQL is missing: apt-get install postgresql-15"
-        subprocess.run([programs[-1] / program, *words], check=True, cwd=self.folder, user=_USER)
+        subprocess.run([programs[-1] / program, *words], check=True, cwd=self.folder, user=USER)
 
     def start(self, member: int) -> None:
         """With a socket of its own."""
         sockets = self.folder / f"run-{member}"
         sockets.mkdir(exist_ok=True)
-        if _USER:
-            shutil.chown(sockets, _USER)
-        options = f"-p {self.port} -k {sockets} -h {ADDRESSES[member]} -c cluster_name=db-{member}"
+        if USER:
+            shutil.chown(sockets, USER)
+        options = f"-p {self.port} -k {sockets} -h {address(member)} -c cluster_name=db-{member}"
         self.run("pg_ctl", "start", "-ws", "-D", str(member), "-l", f"{member}.log", "-o", options)
 
     def stop(self, member: int) -> None:
@@ -96,12 +111,30 @@ class Members:
             cluster.put(
                 "endpoints", {"metadata": {"name": f"db{which}", "annotations": notes}, "subsets": behind}, SPACE
             )
-        usual = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
-        whole = {"statefulset": "db", "replicas": 2, "port": self.port, "patroni": {"port": self.api}, **entry}
-        named = {"orders": whole | {"service": "db", "account": usual | dict(account)}}
-        profile = {"promises": ["postgres"], "cluster": {"namespace": SPACE}, "postgres": named}
         self.replayed()
-        return over(cluster, NearObserver(), written(folder, yaml.safe_dump(profile)))
+        return self.within(cluster, folder, account, **{"patroni": {"port": self.api}, **entry})
+
+    def within(self, cluster: Namespace, folder: Path, account: Any = (), **entry: Any) -> World:
+        """The same in a namespace of the test's own, and without a manager."""
+        usual = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
+        whole = {"statefulset": "db", "replicas": 2, "port": self.port, "service": "db", **entry}
+        named = {"orders": whole | {"account": usual | dict(account)}}
+        profile = {"promises": ["postgres"], "cluster": {"namespace": SPACE}, "postgres": named}
+        return over(cluster, NearObserver(cluster.services), written(folder, yaml.safe_dump(profile)))
+
+    def copy(self, member: int) -> None:
+        """Starts one more replica."""
+        where = ("-d", f"host={ADDRESSES[0]} port={self.port} user=postgres", "-D", str(member))
+        self.run("pg_basebackup", *where, "-R", "--no-sync", "--checkpoint=fast")
+        self.start(member)
+
+
+def namespace(size: int = 2) -> Namespace:
+    """Members without role labels, and the Service `db` before the first."""
+    cluster = Namespace()
+    cluster.run("db", [address(number) for number in range(size)], {})
+    cluster.serve("db", "db-0")
+    return cluster
 
 
 @contextmanager
@@ -109,17 +142,18 @@ def running() -> Iterator[Members]:
     """Both servers, with the roles `holdfast` and `app` and the database `app`; without fsync, to start sooner."""
     with ExitStack() as stack:
         made = Members(Path(stack.enter_context(tempfile.TemporaryDirectory())))
-        if _USER:
-            shutil.chown(made.folder, _USER)
-        stack.callback(made.stop, 0)
-        stack.callback(made.stop, 1)
-        made.run("initdb", "--no-sync", "--locale=C", "-E", "SQL_ASCII", "-U", "postgres", "--auth=trust", "0")
+        if USER:
+            shutil.chown(made.folder, USER)
+        for member in range(3):
+            stack.callback(made.stop, member)
+        small = ("--no-sync", "--wal-segsize=1")
+        made.run("initdb", *small, "--locale=C", "-E", "SQL_ASCII", "-U", "postgres", "--auth=trust", "0")
         (made.folder / "0/postgresql.conf").write_text(_SETTINGS)
         (made.folder / "0/pg_hba.conf").write_text(_HBA)
+        (made.folder / "0/pg_ident.conf").write_text("lab lab certified\n")
         made.start(0)
         made.do(*_ACCOUNTS)
-        made.run("pg_basebackup", "-d", made.socket("postgres"), "-D", "1", "-R", "--no-sync", "--checkpoint=fast")
-        made.start(1)
+        made.copy(1)
         made.configure("synchronous_standby_names", '"db-1"')
         made.synchronous()
         made.api = stack.enter_context(patroni())
@@ -127,22 +161,44 @@ def running() -> Iterator[Members]:
 
 
 @contextmanager
-def patroni(leaders: tuple[str, ...] = ("db-0", "db-0"), status: int = 200, certificate: str = "") -> Iterator[int]:
+def writing(database: Any) -> Iterator[Any]:
+    """Its writer, whose table is removed afterwards."""
+    traffic = database.write()
+    try:
+        yield traffic
+    finally:
+        database.own_table.forget(traffic.ledger)
+
+
+@contextmanager
+def patroni(
+    leaders: tuple[str, ...] = ("db-0", "db-0"),
+    status: int = 200,
+    certificate: str = "",
+    at: Sequence[str] = ADDRESSES,
+    synchronous: str = "",
+) -> Iterator[int]:
     """The port of an API at which each member names one of these leaders."""
 
     class Api(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            leader = leaders[ADDRESSES.index(self.connection.getsockname()[0])]
+            leader = leaders[at.index(self.connection.getsockname()[0])]
             self.send_response(status)
-            body = json.dumps({"members": [{"name": leader, "role": "leader"}]} if status == 200 else {}).encode()
+            roles = {leader: "leader", synchronous: "sync_standby"}
+            members = [{"name": name, "role": role} for name, role in roles.items() if name]
+            told = {"/cluster": {"members": members}, "/config": {"synchronous_mode": bool(synchronous)}}
+            body = json.dumps(told.get(self.path, {}) if status == 200 else {}).encode()
             self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             self.wfile.write(body)
 
-    port = free_port()
+    class Server(TCPServer):
+        address_family = socket.AF_INET6 if ":" in at[0] else socket.AF_INET
+
+    port = free_port(at[0])
     with ExitStack() as stack:
-        for address in ADDRESSES[: len(leaders)]:
-            server = stack.enter_context(TCPServer((address, port), Api))
+        for ip in at[: len(leaders)]:
+            server = stack.enter_context(Server((ip, port), Api))
             if certificate:
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
                 context.load_cert_chain(certificate)

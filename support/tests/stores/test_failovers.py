@@ -39,16 +39,14 @@ def test_customers_of_a_cache_wait_until_a_write_is_accepted(monkeypatch: pytest
     monkeypatch.setattr(Outage, "attach", lambda outage: shown.append(outage))
     figures = dict(lost_master(2.2, 5).judge(30).figures)
     assert [(one.least, one.most) for one in shown] == [pytest.approx((2.2, 2.2), abs=0.2)]
-    assert figures["plain writes away"].startswith("2.")
-    assert figures["programs away"].startswith("7.")
+    assert figures["programs away"].startswith("2.")
+    assert int(figures["written without a replica"]) > 0
 
 
-@pytest.mark.parametrize(
-    ("refused", "uncopied", "told"), [(2, 40, "accepted new data, but did not copy it"), (42, 0, "did not accept")]
-)
-def test_a_late_copy_is_not_told_as_a_refused_write(refused: float, uncopied: float, told: str) -> None:
-    with pytest.raises(AssertionError, match=f"The cache {told}"):
-        demand_writes_again(lost_master(refused, uncopied).world, "cache", 30)
+def test_a_write_without_a_replica_is_accepted_in_time_and_a_refused_one_is_not() -> None:
+    demand_writes_again(lost_master(2, 40).world, "cache", 30)
+    with pytest.raises(AssertionError, match="The cache did not accept new data again in time"):
+        demand_writes_again(lost_master(42, 0).world, "cache", 30)
 
 
 def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any) -> None:  # noqa: F811

@@ -15,7 +15,7 @@ from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.world import World
 from holdfast.stores import leaders
 from holdfast.stores.postgres import writer
-from support.tests.stores.lab import PASSWORD, certificate, free_port, until
+from support.tests.stores.lab import PASSWORD, certificate, free_port, until, wrong_with
 from support.tests.stores.postgres_lab import Members, patroni, running
 
 
@@ -87,12 +87,15 @@ def test_a_port_on_which_nobody_listens(members: Members, tmp_path: Path) -> Non
         one_leads(members.scenario(tmp_path, patroni={"port": free_port()}))
 
 
-def test_an_api_that_wants_tls_or_a_sign_in(members: Members, tmp_path: Path) -> None:
-    with (
-        patroni(certificate=certificate(tmp_path)) as port,
-        pytest.raises(AccessDenied, match=r"(?s)wants TLS.*plain HTTP"),
-    ):
-        one_leads(members.scenario(tmp_path, patroni={"port": port}))
+def test_an_api_that_speaks_https_is_asked_so(members: Members, tmp_path: Path) -> None:
+    with patroni(certificate=certificate(tmp_path)) as port:
+        assert wrong_with(members.scenario(tmp_path, patroni={"port": port}).installation.database) == []
+    with patroni(("db-0", "db-1"), certificate=certificate(tmp_path)) as port:
+        database = members.scenario(tmp_path, patroni={"port": port}).installation.database
+        assert wrong_with(database) == ["db-1 takes db-1 for the leader"]
+
+
+def test_an_api_that_wants_a_sign_in(members: Members, tmp_path: Path) -> None:
     with patroni(status=401) as port, pytest.raises(AccessDenied, match="with 401"):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 

@@ -2,69 +2,19 @@
 
 from __future__ import annotations
 
-import shutil
 import signal
-import subprocess
-from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
 from holdfast.scenario.world import World
 from holdfast.stores import leaders
-from support.tests.components.test_one_database import over
-from support.tests.running.test_settings import written
-from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, certificate, free_port, until
-
-
-class Servers:
-    """A master with a replica, and a Sentinel beside each."""
-
-    def __init__(self, folder: Path, stack: ExitStack) -> None:
-        self.folder, self._stack, self.port = folder, stack, free_port()
-        self.sentinel = next(port for port in iter(free_port, 0) if port != self.port)
-        self.processes: list[subprocess.Popen[bytes]] = []
-
-    def start(self, address: str, port: int, lines: str, *flags: str) -> None:
-        """One process, which listens when this returns."""
-        assert shutil.which("redis-server"), "Redis is missing: apt-get install redis-server"
-        home = self.folder / f"{address}-{port}"
-        home.mkdir()
-        (home / "conf").write_text(f"bind {address}\nport {port}\nlogfile log\n{lines}\n")
-        self.processes.append(self._stack.enter_context(subprocess.Popen(["redis-server", "./conf", *flags], cwd=home)))
-        self._stack.callback(self.processes[-1].kill)
-        until(lambda: "eady to accept" in (log := (home / "log").read_text()) or "+monitor" in log, "Redis listens")
-
-    def scenario(self, sentinel: Any = (), **entry: Any) -> Any:
-        """A scenario over them, with the right profile but for these keys."""
-        cluster = Namespace()
-        cluster.run("redis")
-        cluster.run("sentinel")
-        watching = {"statefulset": "sentinel", "replicas": 2, "port": self.sentinel, **dict(sentinel)}
-        whole = {"statefulset": "redis", "replicas": 2, "port": self.port, "password": "passwords/right", **entry}
-        named = {"sessions": whole | {"sentinel": watching}}
-        profile = {"promises": ["redis"], "cluster": {"namespace": SPACE}, "redis": named}
-        return over(cluster, NearObserver(), written(self.folder, yaml.safe_dump(profile)))
-
-
-@contextmanager
-def running(folder: Path, settings: str = "appendonly yes", sentinels: str = "") -> Iterator[Servers]:
-    with ExitStack() as stack:
-        made = Servers(folder, stack)
-        master = f"{ADDRESSES[0]} {made.port}"
-        for address, role in zip(ADDRESSES, ("", f"replicaof {master}"), strict=True):
-            lines = f"requirepass {PASSWORD}\nmasterauth {PASSWORD}\n{role}\n{settings.format(port=made.port)}"
-            made.start(address, made.port, lines)
-        for address in ADDRESSES:
-            lines = f"sentinel monitor mymaster {master} 2\nsentinel auth-pass mymaster {PASSWORD}\n"
-            lines += sentinels.format(port=made.sentinel)
-            made.start(address, made.sentinel, lines, "--sentinel")
-        yield made
+from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, NearObserver, free_port, until
+from support.tests.stores.redis_lab import Servers, running
 
 
 def one_leads(world: World) -> None:
@@ -150,13 +100,6 @@ def test_a_port_at_which_no_sentinel_listens(tmp_path: Path) -> None:
         for port, told in ((free_port(), "refuses connections in every pod"), (servers.port, "is no Sentinel")):
             with pytest.raises(AccessDenied, match=f"(?s){told}.*key `sentinel.port`"):
                 one_leads(servers.scenario({"port": port, "password": "passwords/right"}))
-
-
-def test_servers_that_speak_tls_only(tmp_path: Path) -> None:
-    file = certificate(tmp_path)
-    tls = f"port 0\ntls-port {{port}}\ntls-cert-file {file}\ntls-key-file {file}\ntls-auth-clients no"
-    with running(tmp_path, tls, tls) as servers, pytest.raises(AccessDenied, match=r"(?s)wants TLS.*open a plain port"):
-        one_leads(servers.scenario())
 
 
 @pytest.mark.parametrize("closed", [("port",), ("sentinel",), ("port", "sentinel")], ids=" and ".join)

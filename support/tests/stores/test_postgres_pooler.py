@@ -1,0 +1,87 @@
+"""A real PgBouncer in transaction mode as the way of the writers to a real PostgreSQL."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import AccessDenied, Deadline
+from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, listening, write, wrong_with
+from support.tests.stores.postgres_lab import USER, Members, namespace, patroni, writing
+
+
+@pytest.fixture(scope="module")
+def pooler(members: Members) -> Iterator[int]:
+    """Its port. It knows the user `holdfast` alone, and leads its database `app` to the replica."""
+    assert shutil.which("pgbouncer"), "PgBouncer is missing: apt-get install pgbouncer"
+    port, users, file = free_port(), members.folder / "users.txt", members.folder / "pgbouncer.ini"
+    users.write_text(f'"holdfast" "{PASSWORD}"\n')
+    lines = [
+        "[databases]",
+        f"postgres = host={ADDRESSES[0]} port={members.port}",
+        f"app = host={ADDRESSES[1]} port={members.port}",
+        "[pgbouncer]",
+        f"listen_addr = {PROXY}\nlisten_port = {port}\nunix_socket_dir =",
+        f"auth_type = md5\nauth_file = {users}\npool_mode = transaction\ndefault_pool_size = 1",
+    ]
+    file.write_text("\n".join(lines))
+    with listening(["pgbouncer", "-q", str(file)], PROXY, port, USER):
+        yield port
+
+
+def behind(members: Members, port: int, folder: Path, account: Any = (), **entry: Any) -> Any:
+    cluster = namespace()
+    cluster.proxy("pooler", port)
+    return members.within(cluster, folder, account, service=f"pooler:{port}", **entry).installation.database
+
+
+def test_the_primary_is_the_one_that_answers_through_it(members: Members, pooler: int, tmp_path: Path) -> None:
+    with patroni(synchronous="db-1") as api:
+        for manager in ({}, {"failover_by": "repmgr"}, {"patroni": {"port": api}}):
+            database = behind(members, pooler, tmp_path, **manager)
+            assert (wrong_with(database), database.try_out(), database.risks(Deadline(10))) == ([], [], [])
+            assert (database.leading_pod().name, database.proxied) == ("db-0", True)
+
+
+def test_the_writer_goes_through_it_and_leaves_nothing_in_the_pool(
+    members: Members, pooler: int, tmp_path: Path
+) -> None:
+    database = behind(members, pooler, tmp_path)
+    with writing(database) as traffic:
+        assert [write(traffic) for _ in range(7)] == [("ok", "db-0")] * 7  # psycopg would prepare the sixth
+        assert len(database.stored(database.leading_pod(), traffic)) == 7
+    left = "SELECT current_setting('statement_timeout') || (SELECT count(*) FROM pg_prepared_statements)"
+    assert database.own_sql.value(database.leader_address, left) == "00"
+    assert database.own_sql.value(ADDRESSES[0], left) != "00", "a member itself is given a time limit"
+
+
+def test_one_that_leads_to_a_replica_is_red(members: Members, pooler: int, tmp_path: Path) -> None:
+    database = behind(members, pooler, tmp_path, {"database": "app"})
+    assert database.try_out() == ["db-0 accepts writes, by address db-1 leads"]
+
+
+def test_one_that_is_down_is_red_unless_a_network_policy_explains_it(members: Members, tmp_path: Path) -> None:
+    database = behind(members, free_port(), tmp_path)
+    assert database.try_out()[0].startswith("no member answers through the Service pooler: not connected")
+    database.system.cluster.deny_all()
+    with pytest.raises(AccessDenied, match=r"(?s)the proxy behind the Service pooler.*default-deny"):
+        database.try_out()
+
+
+@pytest.mark.parametrize(
+    ("account", "told"),
+    [
+        ({"user": "postgres"}, "postgres to the database postgres"),
+        ({"database": "template1"}, "holdfast to .*template1"),
+    ],
+)
+def test_one_that_refuses_the_account_is_unknown(
+    members: Members, pooler: int, tmp_path: Path, account: dict[str, str], told: str
+) -> None:
+    for step in ("try_out", "write"):
+        with pytest.raises(AccessDenied, match=f"(?s)the Service pooler.*Let the pooler pass {told}"):
+            getattr(behind(members, pooler, tmp_path, account), step)()

@@ -1,0 +1,95 @@
+"""A real Redis in Cluster mode: two shards, of which the second has the suite's keys."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.stores.redis import shards
+from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from support.tests.stores.lab import SPACE, address, free_port, until, write, wrong_with
+from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
+
+NODES = [address(number) for number in range(4)]  # two masters, then a replica of each
+
+
+def cache_of(servers: Servers) -> Any:
+    return servers.cache(namespace(NODES), cluster={"shards": 2})
+
+
+def clustered(servers: Servers) -> Servers:
+    bus = free_port()
+    for ip in NODES:
+        mode = f"cluster-enabled yes\ncluster-port {bus}\ncluster-announce-ip {ip}\ncluster-node-timeout 20000"
+        servers.start(ip, servers.port, f"{SIGN_IN}appendonly yes\nappendfsync no\n{mode}")
+    for number, (first, last) in enumerate([(0, shards.SLOT - 1), (shards.SLOT, 16383)]):
+        servers.do(NODES[number], "CLUSTER", "ADDSLOTSRANGE", str(first), str(last))
+    for number, ip in enumerate(NODES):
+        servers.do(ip, "CLUSTER", "SET-CONFIG-EPOCH", str(number + 1))
+    for ip in NODES:
+        for other in set(NODES) - {ip}:
+            servers.do(ip, "CLUSTER", "MEET", other, str(servers.port), str(bus))
+    for master, replica in zip(NODES[:2], NODES[2:], strict=True):
+        words = (replica, "CLUSTER", "REPLICATE", servers.do(master, "CLUSTER", "MYID"))
+        until(lambda words=words: servers.do(*words), "the replica knows its master")
+    until(lambda: not wrong_with(cache_of(servers)), "the cluster is whole")
+    return servers
+
+
+@pytest.fixture(scope="module")
+def whole(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
+    with lab(tmp_path_factory.mktemp("cluster")) as made:
+        yield clustered(made)
+
+
+def test_the_shard_with_the_suite_s_keys_is_the_one_that_is_looked_at(whole: Servers) -> None:
+    cache = cache_of(whole)
+    assert whole.do(NODES[0], "CLUSTER", "KEYSLOT", cache.key("any")) == shards.SLOT
+    assert (cache.leading_pod().name, [pod.name for pod in cache.followers()]) == ("redis-1", ["redis-3"])
+    assert (cache.holding, cache.try_out(), cache.risks(Deadline(1))) == (2, [], [])
+    assert throws_nothing_away().complaints(read_memory(cache)) == []
+    assert "cluster-node-timeout 20" in str(cache.takeover())
+
+
+def test_the_writer_finds_the_master_of_its_slot_and_both_servers_are_read_back(whole: Servers) -> None:
+    cache = cache_of(whole)
+    traffic = cache.write()
+    assert {write(traffic)[1] for _ in NODES} == {"redis-1"}, "whichever server is asked first"
+    until(lambda: write(traffic)[0] == "ok", "a write is copied")
+    for name in ("redis-1", "redis-3"):
+        assert read_back(cache, traffic, name).judge(1, 0).kept
+
+
+def test_a_profile_that_is_wrong_about_cluster_mode(whole: Servers, servers: Servers) -> None:
+    with pytest.raises(AccessDenied, match=r"(?s)is in Cluster mode.*`cluster: true`"):
+        whole.cache(namespace(NODES)).try_out()
+    servers.replicate()
+    with pytest.raises(AccessDenied, match=r"(?s)is not in Cluster mode.*Remove the key `cluster`"):
+        servers.cache(namespace(), cluster=True).try_out()
+
+
+def test_a_failover_and_the_loss_of_replicas_and_of_slots(servers: Servers) -> None:
+    cache = cache_of(clustered(servers))
+    traffic = cache.write()
+    until(lambda: write(traffic) == ("ok", "redis-1"), "a write is copied")
+    servers.do(NODES[3], "CLUSTER", "FAILOVER", "TAKEOVER")
+    until(lambda: not wrong_with(cache) and cache.leading_pod().name == "redis-3", "the replica has taken over")
+    until(lambda: write(traffic) == ("ok", "redis-3"), "the writer follows")
+    assert read_back(cache, traffic, "redis-3").judge(2, 0).kept
+
+    servers.kill(2)
+    until(lambda: "the shard of redis-0 has no online replica" in wrong_with(cache), "another shard's loss is seen")
+    assert wrong_with(cache)[0].startswith("redis-2 does not answer")
+
+    servers.kill(1)
+    assert [pod.name for pod in cache.holders()] == ["redis-1", "redis-3"], "a silent server is still of its shard"
+    cache.system.cluster.delete("pods", "redis-1", SPACE)
+    until(lambda: "the shard of redis-3 has no online replica" in wrong_with(cache), "its own loss is seen")
+    assert (cache.holding, write(traffic)) == (2, ("uncopied", "redis-3"))
+
+    servers.do(NODES[0], "CLUSTER", "DELSLOTS", "0")
+    until(lambda: "redis-0 has cluster_state:fail" in cache.try_out(), "a slot is missed")
+    assert "the servers do not agree on which of them has which slots" in cache.try_out()

@@ -1,0 +1,150 @@
+"""Real Sentinels in each server's pod, which announce other addresses than the pods' as charts make them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import AccessDenied
+from holdfast.faults import scripts
+from holdfast.faults.processes import ProcessesFrozen
+from holdfast.faults.sizes import ScaledDown
+from holdfast.kube.execution import ExecResult
+from holdfast.stores.redis.sentinels import why_none_can_stop
+from support.tests.stores.lab import (
+    ADDRESSES,
+    PROXY,
+    Namespace,
+    address,
+    free_port,
+    haproxy,
+    ipv6_port,
+    until,
+    write,
+    wrong_with,
+)
+from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
+
+ANNOUNCED = [address(5), address(6)]  # of a Service for each pod
+ALONE = ADDRESSES[:1]
+
+
+def beside(servers: Servers, cluster: Namespace | None = None, sentinel: Any = (), **entry: Any) -> Any:
+    cluster = cluster or namespace()
+    size = len(cluster.list("pods", "stores", "app=redis"))
+    watching = {"statefulset": "redis", "replicas": size, "port": servers.sentinel, **dict(sentinel)}
+    return servers.cache(cluster, sentinel=watching, **entry)
+
+
+def announce(servers: Servers) -> Servers:
+    """The master is called `cache`, and the Sentinels resolve names but announce none."""
+    for own, service in zip(ADDRESSES, ANNOUNCED, strict=True):
+        servers.stack.enter_context(haproxy(servers.folder, service, servers.port, f"server pod {own}:{servers.port}"))
+        role = f"replicaof {ANNOUNCED[0]} {servers.port}" if service != ANNOUNCED[0] else ""
+        servers.start(own, servers.port, f"{SIGN_IN}appendonly yes\nreplica-announce-ip {service}\n{role}")
+    until(lambda: not wrong_with(servers.cache(namespace())), "the replica is online")
+    servers.watch("sentinel resolve-hostnames yes", "cache", ANNOUNCED[0])
+    until(lambda: not wrong_with(beside(servers)), "the Sentinels know each other")
+    return servers
+
+
+@pytest.fixture(scope="module")
+def chart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
+    with lab(tmp_path_factory.mktemp("chart")) as made:
+        yield announce(made)
+
+
+def test_an_announced_address_is_known_by_the_process_behind_it(chart: Servers) -> None:
+    cache = beside(chart)
+    assert {one.master for one in cache.watchers()} == {ANNOUNCED[0]}
+    assert (cache.leading_pod().name, cache.try_out(), cache.never_settles()) == ("redis-0", [], False)
+
+
+def test_the_only_master_that_is_watched_needs_no_name(chart: Servers) -> None:
+    cache = beside(chart)
+    assert (cache.down_after(), cache.sentinels.master) == (30, "cache")
+    with pytest.raises(AccessDenied, match=r"(?s)no master of this name.*`sentinel.master`"):
+        beside(chart, sentinel={"master": "mymaster"}).try_out()
+
+
+def test_one_of_several_masters_must_be_named(servers: Servers) -> None:
+    servers.replicate(addresses=ALONE)
+    servers.watch(f"sentinel monitor other {ALONE[0]} {free_port()} 1", "cache", at=ALONE)
+    with pytest.raises(AccessDenied, match=r"(?s)no master of this name.*`sentinel.master`"):
+        beside(servers, namespace(ALONE)).try_out()
+    assert beside(servers, namespace(ALONE), {"master": "cache"}).try_out() == []
+
+
+def test_sentinels_may_want_no_password_although_they_are_given_one(chart: Servers) -> None:
+    cache = beside(chart, sentinel={"password": "passwords/right"})
+    assert wrong_with(cache) == []
+    assert write(cache.write())[0] in ("ok", "uncopied")
+
+
+def test_the_writer_follows_a_failover(servers: Servers) -> None:
+    cache = beside(announce(servers))
+    traffic = cache.write()
+    until(lambda: write(traffic) == ("ok", "redis-0"), "a write is copied")
+    servers.kill(0)
+    assert write(traffic)[0] == "fail"
+    until(lambda: cache.ask_sentinel(cache.pods()[1], ["SENTINEL", "FAILOVER", "cache"]), "a replica is fit")
+    until(lambda: all(one.master == ANNOUNCED[1] and one.process for one in cache.watchers()), "both name the replica")
+    assert cache.leading_pod().name == "redis-1"
+    assert write(traffic) == ("uncopied", "redis-1")
+    kept = read_back(cache, traffic, "redis-1")
+    assert (kept.clean, kept.confirmed) == (True, 1)
+    servers.kill(2)
+    assert [write(traffic)[0] for _ in ADDRESSES] == ["uncopied"] * 2, "whichever Sentinel is asked first"
+    servers.kill(3)
+    assert write(traffic)[1].startswith("not connected: no Sentinel names a master")
+
+
+def test_sentinels_that_name_a_server_outside_are_red(servers: Servers) -> None:
+    for ip in (ALONE[0], ANNOUNCED[0]):
+        servers.replicate(addresses=[ip])
+    servers.watch(master=ANNOUNCED[0], at=ALONE)
+    cache = beside(servers, namespace(ALONE))
+    until(lambda: cache.watchers()[0].process, "the Sentinel has met its master")
+    assert cache.try_out() == ["redis-0 takes itself for the master, but the Sentinels name another"]
+
+
+@pytest.mark.parametrize(("target", "told"), [(0, []), (1, ["way leads to no master"])], ids=["master", "replica"])
+def test_a_proxy_before_them_is_tried(chart: Servers, tmp_path: Path, target: int, told: list[str]) -> None:
+    cluster, port = namespace(), free_port()
+    cluster.proxy("way", port)
+    with haproxy(tmp_path, PROXY, port, f"server one {ADDRESSES[target]}:{chart.port}"):
+        cache = beside(chart, cluster, writes_to=f"way:{port}")
+        assert cache.try_out() == told
+        assert (write(cache.write())[0] == "fail") == bool(told)
+
+
+def test_a_sentinel_beside_a_server_is_stopped_without_it(chart: Servers) -> None:
+    cache = beside(chart)
+    fault, pod = cache.sentinels.one_stopped(5)
+    assert (type(fault), pod.name, cache.sentinels.place(pod).port) == (ProcessesFrozen, "redis-1", chart.sentinel)
+    assert why_none_can_stop(cache.system.cluster, cache.system.profile) == ""
+    cache.system.cluster.answer = lambda *_: ExecResult("", "", scripts.PROCESS_1)
+    with pytest.raises(Skipped, match=r"cannot be stopped alone: process 1.*shareProcessNamespace"):
+        cache.sentinels.one_stopped(5)
+    assert "cannot be stopped alone" in why_none_can_stop(cache.system.cluster, cache.system.profile)
+    assert isinstance(chart.scenario().installation.cache.sentinels.one_stopped(5)[0], ScaledDown)
+
+
+def test_a_sentinel_that_does_not_tell_its_settings_still_answers(servers: Servers) -> None:
+    servers.replicate(addresses=ALONE)
+    servers.watch("user default on nopass ~* &* +@all -sentinel|config", at=ALONE)
+    cache = beside(servers, namespace(ALONE))
+    assert (cache.try_out(), wrong_with(cache)) == ([], ["Sentinels know 0 replicas"])
+
+
+def test_over_ipv6(servers: Servers) -> None:
+    servers.port, servers.sentinel = ipv6_port(), ipv6_port()
+    servers.replicate(addresses=["::1"])
+    servers.watch(master="::1", at=["::1"])
+    cache = beside(servers, namespace(["::1"]))
+    assert cache.try_out() == []
+    assert write(cache.write()) == ("uncopied", "redis-0")

@@ -1,0 +1,140 @@
+"""A real Redis without Sentinels: alone, with replicas, under an operator, behind a proxy."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from support.tests.stores.lab import ADDRESSES, PROXY, SPACE, free_port, haproxy, ipv6_port, until, write, wrong_with
+from support.tests.stores.redis_lab import Servers, lab, namespace, read_back
+
+FIRST, SECOND = ADDRESSES
+OPERATED = {"failover_by": "an operator", "service": "master"}
+
+
+def replicated(servers: Servers, settings: str = "appendonly yes") -> Servers:
+    servers.replicate(settings)
+    until(lambda: not wrong_with(servers.cache(namespace())), "the replica is online")
+    return servers
+
+
+@pytest.fixture(scope="module")
+def pair(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
+    """A master and its replica, whose roles no test changes."""
+    with lab(tmp_path_factory.mktemp("pair")) as made:
+        yield replicated(made)
+
+
+@pytest.mark.parametrize("ip", [FIRST, "::1"], ids=["IPv4", "IPv6"])
+def test_a_server_alone_confirms_without_a_replica(servers: Servers, ip: str) -> None:
+    servers.port = ipv6_port() if ":" in ip else servers.port
+    servers.replicate(addresses=[ip])
+    cache = servers.cache(namespace([ip]))
+    assert (wrong_with(cache), cache.try_out(), cache.risks(Deadline(1))) == ([], [], [])
+    assert servers.do(ip, "DBSIZE") == 0, "a check of the profile writes nothing"
+    traffic = cache.write()
+    assert [write(traffic)[0] for _ in range(3)] == ["ok"] * 3
+    assert read_back(cache, traffic, "redis-0").judge(3, 0).kept
+    servers.do(ip, "FLUSHALL")
+    assert cache.why_lost([read_back(cache, traffic, "redis-0")]) == [
+        "cache master came back empty: 3 confirmed writes are gone"
+    ]
+    servers.kill(0)
+    assert wrong_with(cache)[0].startswith("redis-0 does not answer")
+    assert write(traffic)[0] == "fail"
+    with pytest.raises(Unknown, match="has no master"):
+        cache.write()
+
+
+def test_a_master_with_a_replica_and_without_it(servers: Servers) -> None:
+    cache = replicated(servers).cache(namespace())
+    assert (cache.leading_pod().name, [pod.name for pod in cache.followers()]) == ("redis-0", ["redis-1"])
+    servers.do(SECOND, "CONFIG", "SET", "appendonly", "no")
+    assert cache.risks(Deadline(1)) == [], "nothing promotes the replica, so its disk does not count"
+    servers.do(SECOND, "REPLICAOF", FIRST, str(free_port()))
+    lost = ["redis-0 has 0 online replicas instead of 1", "redis-1 has lost its master"]
+    until(lambda: wrong_with(cache) == lost, "the master misses its replica")
+    assert write(cache.write()) == ("ok", "redis-0")
+    servers.do(SECOND, "REPLICAOF", "NO", "ONE")
+    assert cache.try_out() == ["2 servers take themselves for the master: redis-0, redis-1"]
+
+
+@pytest.mark.parametrize(
+    ("behind", "told"),
+    [
+        (["redis-0"], ""),
+        (["redis-1"], "redis-0 takes itself for the master, but writes go to redis-1"),
+        (["redis-0", "redis-1"], "the Service master also leads to redis-1; name the master's (key `writes_to`)"),
+    ],
+)
+def test_the_service_of_an_operator_must_lead_to_the_master_alone(pair: Servers, behind: list[str], told: str) -> None:
+    cluster = namespace()
+    cluster.serve("master", *behind)
+    cache = pair.cache(cluster, **OPERATED)
+    assert wrong_with(cache)[:1] == cache.try_out()[:1] == ([told] if told else [])
+
+
+def test_a_write_to_a_replica_has_failed_for_certain(pair: Servers) -> None:
+    cluster = namespace()
+    cluster.serve("master", "redis-1")
+    outcome, error = write(pair.cache(cluster, **OPERATED).write())
+    assert (outcome, error.split()[0]) == ("fail", "READONLY")
+
+
+def test_after_an_operator_s_failover_writes_are_accepted_but_not_copied(servers: Servers) -> None:
+    cluster = namespace()
+    cluster.serve("master", "redis-0")
+    cache = replicated(servers).cache(cluster, **OPERATED)
+    traffic = cache.write()
+    until(lambda: write(traffic) == ("ok", "redis-0"), "a write is copied")
+    servers.kill(0)
+    servers.do(SECOND, "REPLICAOF", "NO", "ONE")
+    assert "redis-1 takes itself for the master, but writes go to redis-0" in wrong_with(cache)
+    cluster.delete("pods", "redis-0", SPACE)
+    cluster.serve("master", "redis-1")
+    assert wrong_with(cache) == ["redis-1 has 0 online replicas instead of 1"]
+    assert write(cache.write()) == ("uncopied", "redis-1")
+    kept = read_back(cache, traffic, "redis-1")
+    assert (kept.clean, kept.confirmed) == (True, 1)
+
+
+@pytest.mark.parametrize(
+    ("target", "told", "outcome"),
+    [(FIRST, "", "ok"), (SECOND, "but writes go to redis-1", "fail"), ("", "no server answers through way", "fail")],
+    ids=["master", "replica", "nobody"],
+)
+def test_a_proxy_is_asked_where_it_leads(pair: Servers, tmp_path: Path, target: str, told: str, outcome: str) -> None:
+    cluster, port = namespace(), free_port()
+    cluster.proxy("way", port)
+    with haproxy(tmp_path, PROXY, port, f"server one {target}:{pair.port}" if target else ""):
+        cache = pair.cache(cluster, writes_to=f"way:{port}")
+        for found in (wrong_with(cache), cache.try_out()):
+            assert told in found[0] if told else found == []
+        made = write(cache.write())
+    assert made[0] == outcome
+    assert told or made[1] == "redis-0", "named by the server itself"
+
+
+def test_a_proxy_behind_a_network_policy_is_unknown(pair: Servers) -> None:
+    cluster, port = namespace(), free_port()
+    cluster.proxy("way", port)
+    cluster.deny_all()
+    cache = pair.cache(cluster, writes_to=f"way:{port}")
+    cache.system.observer.dropped = {port}
+    with pytest.raises(AccessDenied, match=f"(?s)the proxy behind the Service way.*default-deny.*port {port}"):
+        cache.try_out()
+
+
+def test_nothing_needs_the_command_config(servers: Servers) -> None:
+    cache = replicated(servers, 'appendonly yes\nrename-command CONFIG ""').cache(namespace())
+    assert (cache.try_out(), cache.risks(Deadline(1))) == ([], [])
+    assert cache.setting(cache.leading_pod(), "appendfsync") is None
+    assert throws_nothing_away().complaints(read_memory(cache)) == []
+    assert write(cache.write()) == ("ok", "redis-0")
+    assert cache.not_persistent() == []
+    cache.system.cluster.objects["pods", SPACE, "redis-1"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
+    assert cache.not_persistent() == ["cache data is not on a persistent volume: redis-1"]

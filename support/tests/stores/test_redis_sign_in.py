@@ -1,0 +1,95 @@
+"""Signing in to a real Redis: ACL users, TLS, client certificates, and passwords from a pod's variables."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import AccessDenied, Unknown
+from holdfast.stores.redis.memory import read_memory
+from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, certificate, until, write, wrong_with
+from support.tests.stores.redis_lab import Servers, namespace, read_back
+
+ALONE = ADDRESSES[:1]
+ACL = f"user default off\nuser app on >{PASSWORD} ~app:* +@all -@dangerous +info"
+SHOWN = {"certificate": "client/pem", "key": "client/pem"}
+
+
+def tls_only(file: str, clients: str) -> str:
+    files = "".join(f"tls-{which}-file {file}\n" for which in ("cert", "key", "ca-cert"))
+    return f"port 0\ntls-port {{port}}\n{files}tls-replication yes\ntls-auth-clients {clients}\n"
+
+
+def with_client(cluster: Namespace, file: str) -> Namespace:
+    cluster.secret("client", pem=Path(file).read_text())
+    return cluster
+
+
+def test_an_acl_user_writes_under_its_own_prefix(servers: Servers) -> None:
+    servers.replicate(ACL, ALONE)
+    cache = servers.cache(namespace(ALONE), user="app", key_prefix="app:hf:")
+    assert cache.try_out() == []
+    traffic = cache.write()
+    assert write(traffic) == ("ok", "redis-0")
+    assert read_back(cache, traffic, "redis-0").judge(1, 0).kept
+    assert cache.keys_of(cache.leading_pod(), "*") == [f"app:hf:{traffic.ledger}:copied:000000"]
+
+
+def test_a_forbidden_prefix_is_unknown_and_no_outage(servers: Servers) -> None:
+    servers.replicate(ACL, ALONE)
+    cache = servers.cache(namespace(ALONE), user="app")
+    assert wrong_with(cache) == []
+    for step in (cache.try_out, lambda: read_memory(cache), cache.write):
+        with pytest.raises(AccessDenied, match=r"(?s)forbids the suite's keys.*prefix that app may use.*`key_prefix`"):
+            step()
+
+
+@pytest.mark.parametrize("command", ["set", "mget", "wait"])
+def test_a_command_of_the_writers_that_is_forbidden_is_named(servers: Servers, command: str) -> None:
+    servers.replicate(f"{ACL} -{command}", ALONE)
+    cluster = namespace(ALONE)
+    cluster.serve("master", "redis-0")
+    cache = servers.cache(cluster, user="app", key_prefix="app:", failover_by="an operator", service="master")
+    for step in (cache.try_out, cache.write):
+        with pytest.raises(AccessDenied, match=f"(?s)forbids a command.*'{command}'.*ACL SETUSER app"):
+            step()
+
+
+@pytest.mark.parametrize(("clients", "tls"), [("no", True), ("yes", SHOWN)], ids=["TLS", "client certificate"])
+def test_servers_and_sentinels_that_speak_tls_only(servers: Servers, tmp_path: Path, clients: str, tls: Any) -> None:
+    file = certificate(tmp_path)
+    servers.replicate(tls_only(file, clients), ALONE)
+    servers.watch(tls_only(file, clients), at=ALONE)
+    cluster, watching = with_client(namespace(ALONE), file), {"statefulset": "redis", "port": servers.sentinel}
+    cache = servers.cache(cluster, tls=tls, sentinel=watching | {"tls": tls})
+    until(lambda: cache.try_out() == [], "the Sentinel names the master")
+    assert write(cache.write()) == ("uncopied", "redis-0")
+    with pytest.raises(AccessDenied, match=r"(?s)wants TLS.*`sentinel.tls: true`"):
+        servers.cache(cluster, tls=tls, sentinel=watching).try_out()
+    with pytest.raises(AccessDenied, match=r"(?s)wants TLS.*`tls: true`"):
+        servers.cache(cluster, sentinel=watching | {"tls": tls}).try_out()
+
+
+@pytest.mark.parametrize("tls", [True, SHOWN], ids=["none", "a stranger's"])
+def test_a_client_certificate_that_is_not_accepted(servers: Servers, tmp_path: Path, tls: Any) -> None:
+    servers.replicate(tls_only(certificate(tmp_path), "yes"), ALONE)
+    (other := tmp_path / "other").mkdir()
+    with pytest.raises(AccessDenied, match=r"(?s)Remedy.*`certificate` and `key`"):
+        servers.cache(with_client(namespace(ALONE), certificate(other)), tls=tls).try_out()
+
+
+def test_tls_to_a_plain_server(servers: Servers) -> None:
+    servers.replicate(addresses=ALONE)
+    with pytest.raises(AccessDenied, match=r"(?s)speaks no TLS.*Remove the key `tls`"):
+        servers.cache(namespace(ALONE), tls=True).silence(ALONE[0], 0.3)
+
+
+def test_a_password_from_a_variable_of_the_pod(servers: Servers) -> None:
+    servers.replicate(addresses=ALONE)
+    cluster = namespace(ALONE)
+    cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"][0]["env"] = [{"name": "WORD", "value": PASSWORD}]
+    assert servers.cache(cluster, password="env:WORD").try_out() == []
+    with pytest.raises(Unknown, match=r"(?s)env:OTHER is not there.*Remedy"):
+        servers.cache(cluster, password="env:OTHER").try_out()
