@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import subprocess
 from collections.abc import Sequence
+from pathlib import Path
 from unittest.mock import MagicMock
 
 import pytest
@@ -200,7 +202,7 @@ def test_a_handover_is_proven_by_the_new_leader() -> None:
 
     def answer(pod: str, command: Sequence[str]) -> ExecResult:
         if "/switchover" in command[2]:
-            assert command[-1] == '{"leader": "db-0", "candidate": "db-1"}'
+            assert command[-2:] == ['{"leader": "db-0", "candidate": "db-1"}', "db-1"]
             leader[0] = "db-1"
         return ExecResult(f'{{"members": [{{"name": "{leader[0]}", "role": "leader"}}]}}', "", 0)
 
@@ -249,13 +251,21 @@ def test_a_refused_handover_is_an_answer() -> None:
     assert "no good candidates" in injection.proof
 
 
-def test_a_supervisor_that_does_not_know_who_asks_has_refused_nothing() -> None:
+def test_a_supervisor_that_does_not_know_who_asks_has_refused_nothing(tmp_path: Path) -> None:
+    (curl := tmp_path / "curl").write_text(
+        "#!/bin/sh\necho 'curl: (22) The requested URL returned error: 401' >&2; echo no auth header received; exit 22"
+    )
+    curl.chmod(0o755)
+
+    def answer(pod: str, command: Sequence[str]) -> ExecResult:
+        words, only_curl = ["/bin/sh", *command[1:]], {"PATH": str(tmp_path)}
+        done = subprocess.run(words, env=only_curl, capture_output=True, text=True, check=False)
+        return ExecResult(done.stdout, done.stderr, done.returncode)
+
     cluster = shop()
-    leads = '{"members": [{"name": "db-0", "role": "leader"}]}'
-    unknown = ExecResult("no auth header received", "curl: (22) The requested URL returned error: 401\n", 22)
-    cluster.answer = lambda pod, command: unknown if "switchover" in command[2] else ExecResult(leads, "", 0)
+    cluster.answer = answer
     with pytest.raises(FaultFailed, match="error: 401 no auth header received"):
-        runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0"))
+        runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", leads=lambda: "db-0"))
 
 
 def test_rows_of_its_own_are_proved_and_only_a_leader_gets_them() -> None:

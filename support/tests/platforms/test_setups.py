@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
@@ -27,10 +27,15 @@ Object = dict[str, Any]
 
 def _files(setup: System) -> Iterator[Object]:
     """Every object of the set-up, and every patch of one."""
-    kustomization = yaml.safe_load((setup.kustomization / "kustomization.yaml").read_text())
+    return _in_folder(setup.kustomization)
+
+
+def _in_folder(folder: Path) -> Iterator[Object]:
+    kustomization = yaml.safe_load((folder / "kustomization.yaml").read_text())
     patches = [patch["path"] for patch in kustomization.get("patches", []) if "path" in patch]
     for name in [*(one for one in kustomization["resources"] if one != manifests.MODULE), *patches]:
-        for document in yaml.safe_load_all((setup.kustomization / name).read_text()):
+        file = folder / name
+        for document in _in_folder(file) if file.is_dir() else yaml.safe_load_all(file.read_text()):
             yield from document if isinstance(document, list) else [document]
     for made in kustomization.get("configMapGenerator", []):
         yield {"kind": "ConfigMap", "metadata": {"name": made["name"]}}
@@ -59,13 +64,23 @@ def _named(part: Any, key: str) -> Iterator[Any]:
             yield from _named(one, key)
 
 
+def _added(files: Iterable[Object], key: str) -> list[Object]:
+    """The list that patches put under this key of a pod."""
+    return [one for patch in files if patch.get("path") == f"/spec/template/spec/{key}" for one in patch["value"]]
+
+
+def _containers(setup: System, workload: Object) -> list[Object]:
+    pod = workload["spec"].get("template", {"spec": {"containers": [workload["spec"]]}})["spec"]
+    return pod.get("containers") or _added(_files(setup), "containers")
+
+
 @SETUP
 def test_its_profile_describes_what_is_delivered(setup: System) -> None:
     profile, workloads = load_profile(setup.name), _workloads(setup)
     assert profile.cluster.namespace == setup.namespace
     services = {one["metadata"]["name"] for one in _files(setup) if one.get("kind") == "Service"}
     for entry in profile.entries.values():
-        assert _size(workloads[f"{entry.kind}/{entry.name}"]) == entry.least
+        assert sum(_size(workloads[f"{entry.kind}/{name}"]) for name in entry.names) == entry.least
         assert entry.kind == "Cluster" or services >= set(entry.services)  # an operator makes the Services, too
     passwords = [*_named(profile.model_dump(), "secret"), *_named(profile.model_dump(), "password")]
     made = {f"{name}/{key}" for name, keys in setup.secrets.items() for key in keys}
@@ -92,9 +107,11 @@ def test_whatever_a_pod_takes_is_there(setup: System) -> None:
     made = {(name, key) for name, keys in setup.secrets.items() for key in keys}
     leaves = {name for name, key in made if key == "leaf"}  # for an Ingress, as it is or sabotaged
     assert taken == {(name, key) for name, key in made if name not in leaves and key != "ca.crt"}
-    assert {one["secretName"] for entries in _named(files, "tls") for one in entries} <= leaves
+    shown = {one["secretName"] for entries in _named(files, "tls") if isinstance(entries, list) for one in entries}
+    assert shown | {one["name"] for entries in _named(files, "certificateRefs") for one in entries} <= leaves
     settings = {one["metadata"]["name"] for one in files if one.get("kind") == "ConfigMap"}
-    volumes = [one["configMap"] for one in _named(files, "volumes") for one in one if "configMap" in one]
+    lists = (*_named(files, "volumes"), _added(files, "volumes"))
+    volumes = [one["configMap"] for some in lists for one in some if "configMap" in one]
     assert {one["name"] for one in (*_named(files, "configMapRef"), *volumes)} == settings
     common = system_images.entries(system_images.COMMON)
     entries = system_images.entries(setup.folder)
@@ -109,7 +126,7 @@ def test_it_is_small_enough_to_live_beside_a_reference_system(setup: System) -> 
     asked = [
         int(container["resources"]["requests"]["cpu"].removesuffix("m")) * _size(one)
         for one in _workloads(setup).values()
-        for container in one["spec"].get("template", {"spec": {"containers": [one["spec"]]}})["spec"]["containers"]
+        for container in _containers(setup, one)
     ]
     assert 0 < sum(asked) <= 100  # thousandths of a processor; some 200 are free beside all reference systems
 
