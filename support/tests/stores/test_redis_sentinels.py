@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.base.waiting import AccessDenied
+from holdfast.base.waiting import AccessDenied, Deadline
 from holdfast.faults import scripts
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.sizes import ScaledDown
@@ -118,7 +118,7 @@ def test_a_proxy_before_them_is_tried(chart: Servers, tmp_path: Path, target: in
     cluster.proxy("way", port)
     with haproxy(tmp_path, PROXY, port, f"server one {ADDRESSES[target]}:{chart.port}"):
         cache = beside(chart, cluster, writes_to=f"way:{port}")
-        assert cache.try_out() == told
+        assert cache.try_out() == cache.leadership(Deadline(1)).disputes == told
         assert (write(cache.write())[0] == "fail") == bool(told)
 
 

@@ -138,3 +138,5 @@ def test_nothing_needs_the_command_config(servers: Servers) -> None:
     assert cache.not_persistent() == []
     cache.system.cluster.objects["pods", SPACE, "redis-1"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
     assert cache.not_persistent() == ["cache data is not on a persistent volume: redis-1"]
+    told = servers.cache(namespace(), volume={"claim": "data", "size": "1Gi", "path": "/data"})
+    assert told.data_folders(told.leading_pod()) == ["/data"]

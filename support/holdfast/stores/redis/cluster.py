@@ -207,9 +207,15 @@ class Redis(Answering, Store):
         del deadline  # each query has its own timeout
         view = self.view()
         gaps = gaps_in(view, self.entry.least - 1, self._watching)
-        return Leadership(
-            str(view), disputes_in(view), len(view.servers) - 1, gaps, view.master.pod if view.master else None
-        )
+        master = view.master.pod if view.master else None
+        return Leadership(str(view), self.disputes(view), len(view.servers) - 1, gaps, master)
+
+    def disputes(self, view: CacheView) -> list[str]:
+        """A proxy before the Sentinels' master must lead to it, too."""
+        if (found := disputes_in(view)) or view.master is None or not (self.entry.sentinel and self.entry.way_in):
+            return found
+        named, found = self.reached(view.servers)
+        return found or ([] if named == view.master.pod.name else [f"{self.entry.way_in} leads to no master"])
 
     def risks(self, deadline: Deadline) -> list[str]:
         """A master that crashes restarts with what its disk has, and its replicas then sync from that."""
@@ -261,7 +267,8 @@ class Redis(Answering, Store):
         world.eventually(lambda _: self.view(), self.whole(), within, "The cache is not whole again")
 
     def data_folders(self, pod: Pod) -> list[str]:
-        return list(filter(None, [self.setting(pod, "dir")]))
+        """Without CONFIG, only the profile can say it."""
+        return list(filter(None, [self.setting(pod, "dir") or (self.entry.volume.path if self.entry.volume else "")]))
 
     def takeover(self) -> recovery_budget.RecoveryBudget:
         """The Sentinels or the other masters replace a silent one. Names cached for up to 5 s are in the discovery."""

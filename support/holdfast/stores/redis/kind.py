@@ -20,7 +20,6 @@ from holdfast.scenario.world import World
 from holdfast.stores.redis import authentication, discovery, durability, failover, outage, roles, sentinels, writer
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
 from holdfast.stores.redis.section import RedisSection, SentinelSection
-from holdfast.stores.redis.view import disputes_in
 from holdfast.stores.store import Kind
 
 
@@ -33,11 +32,8 @@ class RedisStore(Redis):
     def try_out(self) -> list[str]:
         """Also at the address at which programs are told to write, and under one of the suite's keys."""
         view = self.view()
-        if (found := disputes_in(view)) or view.master is None:
+        if (found := self.disputes(view)) or view.master is None:
             return found
-        if self.entry.way_in:
-            named, found = self.reached(view.servers)
-            found = found or ([] if named == view.master.pod.name else [f"{self.entry.way_in} leads to no master"])
         self.demand_rights(view.master.pod)
         places = [(view.master.pod.ip, 0)]
         places += [(one.master, int(one.port)) for one in view.watchers[:1] if not self.entry.way_in]
