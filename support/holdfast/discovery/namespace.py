@@ -79,7 +79,7 @@ class Namespace:
         bodies = (body for kind in _WORKLOADS for body in self.all(kind))
         labels = (body["spec"]["template"].get("metadata", {}).get("labels") for body in bodies)
         templates = Index({"metadata": {"name": number, "labels": one}} for number, one in enumerate(labels))
-        services = []
+        services: list[tuple[Json, Json]] = []
         for service in self.all("services"):
             wanted = service["spec"].get("selector") or {}
             if any(map(is_role, wanted)) and not templates.selected({"matchLabels": wanted}):
