@@ -40,9 +40,17 @@ def ready(*, yes: bool) -> dict[str, Any]:
     return {"conditions": [{"type": "Ready", "status": str(yes)}]}
 
 
+class WithAgents(FakeApi):
+    """Its agents tell their time, which changes nothing."""
+
+    def send_raw(self, method: str, path: str, body: bytes | None, within: float) -> tuple[int, bytes]:
+        asks_time = method == "GET" and path.endswith("/proxy/clock")
+        return (200, b'{"now": 1.0}') if asks_time else super().send_raw(method, path, body, within)
+
+
 def installed(machines: dict[str, bool], pods: dict[str, bool]) -> FakeApi:
     """A cluster with the observer as it should be: machines and their pods, by whether they are ready."""
-    api, digest = FakeApi(), install._digest(observer.WORKLOAD._objects(Source()))
+    api, digest = WithAgents(), install._digest(observer.WORKLOAD._objects(Source()))
     marked, labels = {"annotations": {install._DIGEST: digest}}, {"holdfast.dev/role": "observer"}
     status = {"observedGeneration": 1, "desiredNumberScheduled": len(machines)}
     selector = {"selector": {"matchLabels": labels}}

@@ -165,7 +165,7 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
     ]
     counts = Counter(one.outcome for one in attempts)
     assert (seen.confirmed, seen.stored) == (counts["ok"], len(stored))
-    assert seen.confirmed_before == sum(one.ok and one.seq < fault for one in attempts)
+    assert seen.confirmed_before == sum(one.outcome == "ok" and one.seq < fault for one in attempts)
     assert seen.unknown_stored + seen.unknown_absent == len(attempts) - counts["ok"] - counts["fail"]
     wrong, enough = seen.lost + seen.phantom + seen.duplicates + seen.altered, 0 < seen.confirmed_before < counts["ok"]
     assert seen.judge(1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
