@@ -13,14 +13,15 @@ from holdfast.base.hosts import bracketed, with_port
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.http import Answer, Call, IngressClient, numbered
 from holdfast.clients.sql import SqlClient
-from holdfast.kube import Cluster, Json, NotFound
-from holdfast.kube.workloads import is_ready
+from holdfast.kube import NotFound
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.observer import HttpAnswer, Observer
 from holdfast.profiles import model
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS
 from holdfast.profiles.subject import about
 from holdfast.report.redaction import REDACTOR
+from holdfast.scenario.entrances import ingresses_by_node as ingresses_by_node
+from holdfast.scenario.entrances import is_ingress_pod as is_ingress_pod
 from holdfast.scenario.refusals import OF_THE_PLATFORM, Reason
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.suite import Component
@@ -31,7 +32,6 @@ if TYPE_CHECKING:  # both are built on this module
     from holdfast.scenario.traffic import Traffic
     from holdfast.stores.store import Store
 
-_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 ANSWER_S = 5.0  # seconds for one response of a pod, as long as any promise about it
 
 
@@ -376,27 +376,3 @@ def component_of(profile: model.Profile, name: str) -> type[Workload]:
 def _answer(call: Call, came: HttpAnswer) -> Answer:
     headers, sent = {key.lower(): value for key, value in came.headers.items()}, call.headers.get("X-Request-ID", "")
     return Answer(call.method, call.path, came.status or 0, came.text, headers, came.duration, came.error or "", sent)
-
-
-def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
-    """The address of each node with a ready ingress controller pod. Raises Unknown when there is none."""
-    pods = cluster.list("pods", namespace)
-    carrying = {body["spec"].get("nodeName") for body in pods if is_ready(body) and is_ingress_pod(body)}
-    nodes = [body for body in cluster.list("nodes") if body["metadata"]["name"] in carrying]
-    found = {body["metadata"]["name"]: bracketed(_address(body)) for body in sorted(nodes, key=_control_plane_first)}
-    if not found:
-        raise Unknown(f'no node has a ready ingress controller (namespace "{namespace}")')
-    return found
-
-
-def is_ingress_pod(pod: Json) -> bool:
-    """Whether it has hostPort 80 or 443, whichever ingress controller it is."""
-    return any(port.get("hostPort") in (80, 443) for one in pod["spec"]["containers"] for port in one.get("ports", ()))
-
-
-def _control_plane_first(body: Json) -> tuple[bool, str]:
-    return _CONTROL_PLANE not in body["metadata"].get("labels", {}), body["metadata"]["name"]
-
-
-def _address(body: Json) -> str:
-    return next(str(entry["address"]) for entry in body["status"]["addresses"] if entry["type"] == "InternalIP")
