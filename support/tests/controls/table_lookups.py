@@ -29,7 +29,8 @@ from support.tests.components.test_shop_views import ADDRESS, CACHE, DATABASE, r
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 
-_SERVERS: dict[str, Any] = {"entry": fake(least=3, failover=True, copies=True), "is_watched": True, "_watching": 3}
+_ENTRY = fake(least=3, failover=True, copies=True, sentinel=True, way_in="")
+_SERVERS: dict[str, Any] = {"entry": _ENTRY, "is_watched": True, "_watching": 3}
 
 
 def _database(view: ClusterView) -> Leader:
@@ -40,6 +41,7 @@ def _database(view: ClusterView) -> Leader:
 
 def _cache(view: CacheView) -> Leader:
     store: Any = fake(view=lambda: view, whole=lambda: agrees_on_one_master(2, 3), **_SERVERS)
+    store.disputes = partial(RedisStore.disputes, store)
     asked = {name: partial(getattr(RedisStore, name), store) for name in ("leadership", "unsettled")}
     return Leader(fake(labelled=RedisStore.labelled, **asked))
 

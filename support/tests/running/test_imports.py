@@ -45,7 +45,6 @@ _MAY_NAME_STORES = {
     "holdfast/observer/agent/queries.py": "answers them; RESP is a wire protocol, as HTTP and gRPC are",
     "holdfast/observer/agent/resp.py": "the RESP client",
     "holdfast/clusters/embedded/programs.py": "the Go packages that the embedded cluster compiles",
-    "holdfast/stores/postgres/discovery.py": "recognises images and variables, also of managers that are not installed",
 }
 _FILE = 400  # lines
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
@@ -79,6 +80,13 @@ def test_words_for_several_variants() -> None:
     assert ids("all", "TR-S-01") == ["TR-S-01"], "each is proved once"
     with pytest.raises(Refusal, match="There is no sabotage TR-S-02"):
         ids("TR-S-02")
+
+
+def test_a_sabotage_that_two_systems_ship_is_proved_on_both(tmp_path: Path) -> None:
+    for name in ("two_rooms", "two_halls"):
+        shutil.copytree(SYSTEMS / "two_rooms", tmp_path / name)
+    found = [(system.name, one.id) for system, one in variants(["TR-S-01", "all"], tmp_path)]
+    assert found == [("two-halls", "TR-S-01"), ("two-rooms", "TR-S-01")]
 
 
 def _tried(*wanted: str) -> list[list[str]]:
