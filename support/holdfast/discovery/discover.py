@@ -141,8 +141,11 @@ def _some(names: Sequence[str]) -> str:
 
 def _nothing(cluster: Cluster, around: Namespace, found: Sequence[Found], rest: Sequence[str]) -> Refusal:
     name = around.name
+    if around.silent:
+        sentence = f"The namespace {name} could not be read ({'; '.join(around.unread)})."
+        return Refusal(sentence, "Try again when the API server is less busy.", ExitCode.NO_PLATFORM)
     if found or rest:
-        lines = [f"{one.name} is {one.what}" for one in found]
+        lines = [f"{one.name} is {one.what}" for one in found] + [f"could not read {one}" for one in around.unread]
         told = "; ".join([*lines, *([f"not understood: {_some(rest)}"] if rest else [])])
         return Refusal(f"In the namespace {name} is nothing that a profile can describe: {told}.", "", _UNKNOWN)
     if around.unread:

@@ -42,10 +42,14 @@ class Namespace:
     controllers: Sequence[Json] = ()  # the pods in the namespace of that controller
     classes: Sequence[Json] | None = None  # the cluster's IngressClasses; None when they could not be read
     cluster: Cluster | None = None  # for the little that is read only when it is needed
+    silent: bool = False  # whether a kind is unread because the API server did not answer
 
     def all(self, kind: str) -> Sequence[Json]:
         """The objects of a kind; none when it could not be read."""
         return self.objects.get(kind, ())
+
+    def is_read(self, kind: str) -> bool:
+        return not any(one.startswith(f"{kind}: ") for one in self.unread)
 
     def index(self, kind: str) -> Index:
         if kind not in self._indexes:
@@ -114,7 +118,8 @@ def read(cluster: Cluster, name: str) -> Namespace:
         if kind not in custom or custom[kind] in labels
         if kind not in _ROUTES or cluster.serves(kind_of(kind).api)
     ]
-    return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster)
+    silent = any(isinstance(answers[kind], Unreachable) for kind in (*_KINDS, *_ROUTES))
+    return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster, silent)
 
 
 def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:

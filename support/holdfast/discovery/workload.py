@@ -285,7 +285,7 @@ class Workload:
         """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
         budgets = {one["metadata"]["name"]: one["spec"] for one in self.around.selecting("poddisruptionbudgets", known)}
-        if not budgets:
+        if not budgets and self.around.is_read("poddisruptionbudgets"):
             yield "no PodDisruptionBudget: a drain may evict all pods at once"
         for name, spec in budgets.items():
             least = spec.get("minAvailable", 0)

@@ -16,7 +16,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
 from holdfast.discovery.discover import Discovery, discover, save
 from holdfast.discovery.namespace import at_once
-from holdfast.kube import Forbidden
+from holdfast.kube import Forbidden, Unreachable
 from holdfast.profiles import Profile, load_profile
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
@@ -254,6 +254,20 @@ def test_what_may_not_be_read_is_named() -> None:
     with pytest.raises(Refusal) as refused:
         seen(api)
     assert refused.value.exit_code == ExitCode.MISSING_RIGHT
+
+
+@pytest.mark.parametrize(
+    ("error", "code"),
+    [(Unreachable(0, "no answer", ""), ExitCode.NO_PLATFORM), (Forbidden(403, "No", ""), ExitCode.UNKNOWN_SYSTEM)],
+)
+def test_a_list_that_is_missing_is_named_as_the_cause(error: Unreachable | Forbidden, code: ExitCode) -> None:
+    api = made.website()
+    api.failing = {"/poddisruptionbudgets": error}
+    assert [risk for one in seen(api).found for risk in one.risks] == []
+    api.failing = {"/services": error}
+    with pytest.raises(Refusal, match=f"services: {error.reason}") as refused:
+        seen(api)
+    assert refused.value.exit_code == code
 
 
 def test_nobody_is_waited_for_any_longer_than_promised() -> None:
