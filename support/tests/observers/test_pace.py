@@ -129,7 +129,7 @@ def limited(tmp_path, monkeypatch):
     with served(Limited, None) as port:
 
         def make(rate, more=""):
-            Limited.rate, Limited.refused, Limited.filled = rate, 0, 0.0
+            Limited.rate, Limited.refused, Limited.filled, Limited.tokens = rate, 0, 0.0, 0.0
             text = PROFILE.replace("notes:8000", f"127.0.0.1:{port}").replace("[front, server]", "[server]")
             world = world_of(tmp_path, home, f"{text}\n{more}")
             world.installation._observer = lambda: Observer(home.as_cluster())

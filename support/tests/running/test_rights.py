@@ -96,7 +96,7 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    of_the_shop = [use for use in rbac.uses() if use not in ("clusters", "crashes", "causes")]
+    of_the_shop = [use for use in rbac.uses() if use not in ("clusters", "crashes", "causes", "forwarding", "rollouts")]
     assert rbac.uses_promised(PROFILE) == of_the_shop
     models = load_profile("bud-stack")
     assert rbac.uses_promised(models) == ["look", "faults", "clusters"]

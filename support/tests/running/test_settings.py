@@ -114,7 +114,7 @@ def test_ten_lines_describe_a_database(tmp_path: Path) -> None:
         ("secret: orders-db-credentials/password, ", "", ["postgres.orders.account lacks 'secret': <secret>/<key>"]),
         ("promises: [postgres]", "own: {oven: 1}\npromises: [postgres]", ["reads 'oven'"]),
         ("promises: [postgres]", "promises: x\nquotas: {}", ["2 mistakes", "promises", "Did you mean 'quota'?"]),
-        ("promises: [postgres]", "promises: []", ["promises: ", "such as [web]"]),
+        ("promises: [postgres]", "promises: {}", ["promises: ", "such as [web]"]),
         ("promises: [postgres]", "promises: [postgres, redis]", ["promises names redis, but the profile has no"]),
         ("namespace: databases", "namespace: My Databases", ["cluster.namespace: "]),
         ("replicas: 3", "port: 65536", ["postgres.orders.port: ", "65535"]),
@@ -132,6 +132,11 @@ def test_every_mistake_is_told_with_what_belongs_there(tmp_path: Path, old: str,
         load_profile(written(tmp_path, ORDERS.replace(old, new)))
     assert refusal.value.exit_code == ExitCode.USAGE
     assert [words for words in told if words not in str(refusal.value)] == []
+
+
+def test_a_profile_may_promise_nothing_but_its_own_features(tmp_path: Path) -> None:
+    profile = load_profile(written(tmp_path, ORDERS.replace("promises: [postgres]", "promises: []")))
+    assert (profile.promises, profile.title) == ([], "databases")
 
 
 def test_what_can_mean_only_one_thing_is_understood() -> None:
