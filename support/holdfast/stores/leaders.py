@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.world import World
@@ -64,7 +64,11 @@ def refuse_loss(world: World, store: Store, more: Callable[[], Sequence[str]] = 
     """Raises Refusal when confirmed data could go with the primary, or for `more` reasons, unless that is allowed."""
     if world.installation.profile.allow.data_loss:
         return
-    if risks := [*more(), *store.risks(Deadline(LOOK_S))]:
+    deadline = Deadline(world.suite.limits.at_rest)
+    while risks := [*map(Final, more()), *store.risks(Deadline(LOOK_S))]:
+        if not (deadline.over or any(isinstance(one, Final) for one in risks)):
+            SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))  # a manager may be naming a synchronous replica
+            continue
         raise Refusal(
             f"Confirmed data could be lost with the leader of the {store.name}: {'; '.join(risks)}.",
             f"{nothing_stopped(world).capitalize()}. "

@@ -15,6 +15,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
+from holdfast.base.matchers import Final
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Broken, Deadline, eventually, mismatch
 from holdfast.checks import volumes
@@ -119,6 +120,15 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
     system.profile = system.profile.model_copy(update={"allow": allowed})
     leaders.refuse_loss(world, database)
+
+
+def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> None:  # noqa: F811
+    store = MagicMock()
+    store.risks.side_effect = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
+    leaders.refuse_loss(world, store)
+    with pytest.raises(Refusal, match="fsync is off"):
+        leaders.refuse_loss(world, store)
+    assert store.risks.call_count == 3
 
 
 def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
