@@ -43,22 +43,27 @@ begin() {
   printf '%s\n' "listen_addresses='*'" "unix_socket_directories='$run'" "shared_preload_libraries='repmgr'" \
     shared_buffers=32MB wal_keep_size=64MB max_wal_size=256MB wal_sender_timeout=5s wal_receiver_timeout=5s \
     wal_receiver_status_interval=1s wal_retrieve_retry_interval=1s \
-    "synchronous_standby_names='ANY 1 (*)'" >>"$PGDATA/postgresql.conf"
+    "synchronous_standby_names='ANY 1 (\"orders-db-0\", \"orders-db-1\", \"orders-db-2\")'" >>"$PGDATA/postgresql.conf"
   start
   PGOPTIONS='-c synchronous_commit=local' psql -Xq -h "$run" -c 'CREATE ROLE probe LOGIN' -c 'CREATE DATABASE repmgr'
   until repmgr -f "$conf" primary register --force; do sleep 1; done
 }
 
+# repmgr reaches even its own server by name, and the name may still have the address of the pod before.
+until [[ $(getent hosts "$HOSTNAME.members") == "$(hostname -i) "* ]]; do sleep 1; done
 # A former primary goes on only when no replica is there that could be promoted.
 until upstream=$(primary) && [[ -n $upstream ]]; do
-  if [[ -e $PGDATA/PG_VERSION && ! -e $PGDATA/standby.signal && -z $(others) ]]; then start && break; fi
-  if [[ ! -e $PGDATA/PG_VERSION && $number == 0 && -z $(others) ]]; then begin && break; fi
+  if [[ -e $PGDATA/PG_VERSION && ! -e $PGDATA/standby.signal && ! -e $PGDATA/backup_label && -z $(others) ]]; then start && break; fi
+  if [[ ! -e $PGDATA/PG_VERSION && ! -e $PGDATA.cloned && $number == 0 && -z $(others) ]]; then begin && break; fi
   sleep 1
 done
 if [[ -n $upstream ]]; then
-  until rm -rf "$PGDATA" && repmgr -f "$conf" -h "$(primary)" -d repmgr standby clone --fast-checkpoint; do sleep 1; done
+  # If the primary goes meanwhile, this container ends: a replica without repmgrd would keep it from coming back.
+  rm -rf "$PGDATA"
+  touch "$PGDATA.cloned"
+  repmgr -f "$conf" -h "$upstream" -d repmgr standby clone --fast-checkpoint
   start
-  until repmgr -f "$conf" standby register --force; do sleep 1; done
+  repmgr -f "$conf" standby register --force
 fi
 
 repmgrd -f "$conf" --daemonize=false --pid-file="$run/repmgrd.pid" {lock}>&- &
