@@ -15,7 +15,7 @@ from holdfast.faults.base import Injection
 from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
-from holdfast.kube.workloads import objects_of
+from holdfast.kube.workloads import desired_of, objects_of
 from holdfast.profiles.stores import KINDS
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import Injector, injector
@@ -64,6 +64,7 @@ class Rollout:
     body: Json
     pods: Sequence[Pod]
     serving: frozenset[str]  # ready endpoint addresses
+    beside: int = 0  # the pods that its other objects are to have
 
     @property
     def reason(self) -> str:
@@ -151,7 +152,8 @@ def look_at(system: Installation, part: str = "") -> Rollout:
     name = part or system.application
     bodies = objects_of(system.cluster, system.namespace, system.profile.entry(name))
     body = min(bodies, key=rolled_out) if bodies[1:] else bodies[0]
-    return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)))
+    beside = sum(desired_of(one) for one in bodies if one is not body)
+    return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)), beside)
 
 
 def demand_complete(world: World, limit: float) -> None:
@@ -239,7 +241,7 @@ def _not_serving(current: Release, seen: Rollout) -> list[str]:
     """Old pods that are missing, restarted or out of service, if fewer than desired are left."""
     now = {pod.uid: pod for pod in seen.pods if pod.ready and not pod.leaving and pod.ip in seen.serving}
     well = [pod for pod in current.old if pod.uid in now and now[pod.uid].restarts == pod.restarts]
-    wanted = min(current.desired, int(seen.body["spec"].get("replicas", 1)))  # the HPA may have scaled down
+    wanted = min(current.desired, desired_of(seen.body) + seen.beside)  # the HPA may have scaled down
     if len(well) >= wanted:
         return []
     gone = ", ".join(pod.name for pod in current.old if pod not in well)

@@ -139,6 +139,21 @@ def test_a_release_without_conditions_is_complete_by_its_counts(
         rollout.demand_complete(world, 0)
 
 
+@pytest.mark.parametrize(("entry", "told"), [(BOTH, "3 of 4"), ("daemonset: notes, replicas: 2", "1 of 2")])
+def test_every_old_pod_counts_while_a_version_cannot_start(tmp_path: Path, home: Home, entry: str, told: str) -> None:
+    if entry != BOTH:
+        in_place(home, "DaemonSet")
+    home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] += [
+        {"addresses": [f"10.0.1.{n}"], "conditions": {"ready": True}} for n in range(2)
+    ]
+    world = served_by(tmp_path, home, entry)
+    watch(world)
+    world.things.put(rollout.release_defect("a program that cannot be downloaded", world))
+    del home.objects["pods", SPACE, "notes-1"]
+    with pytest.raises(AssertionError, match=f"{told} old pods serve"):
+        rollout.demand_stuck(world, 1)
+
+
 def test_the_pods_of_a_version_that_cannot_start_are_marked(tmp_path: Path, home: Home) -> None:
     in_place(home, "StatefulSet")
     world = served_by(tmp_path, home, "statefulset: notes, replicas: 2")
