@@ -1,0 +1,33 @@
+"""Each set-up with safe settings keeps every promise that applies to its shape, and its sabotages are caught."""
+
+import pytest
+
+from support.tests.acceptance.conftest import HOLDFAST
+
+pytestmark = [pytest.mark.acceptance, pytest.mark.shapes]
+CHECKS = {"single": [5, 4], "announce": [9], "redis-cluster": [8], "pgbouncer": [14], "repmgr": [12], "gateway": [9, 9]}
+
+
+@pytest.fixture
+def setup(run, request):
+    try:
+        up = run(HOLDFAST, "up", "--with", request.param)
+        assert up.code == 0, up.trouble
+        yield request.param
+    finally:
+        run(HOLDFAST, "down", "--with", request.param)
+
+
+@pytest.mark.parametrize("setup", CHECKS, indirect=True)
+def test_it_keeps_its_promises(run, setup):
+    checked = run(HOLDFAST, "--profile", setup, "profile", "check")
+    assert (checked.code, "Signed in and asked" in checked.text) == (0, True), checked.trouble
+    ran = run(HOLDFAST, "--profile", setup, "test")
+    assert ran.code == 0, ran.trouble
+    assert all(f"{number} of {number} checks are green" in ran.text for number in CHECKS[setup]), ran.text
+
+
+@pytest.mark.parametrize("setup", ["single", "announce"], indirect=True)
+def test_its_sabotages_are_caught(run, setup):
+    ran = run(HOLDFAST, "prove", setup)
+    assert ran.code == 0, ran.trouble
