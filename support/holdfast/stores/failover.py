@@ -27,7 +27,7 @@ from holdfast.scenario.incident import Figure, Incident, Judged, judge_after_end
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.leaders import demand_one_leader, nothing_stopped, refuse_loss
+from holdfast.stores.leaders import demand_one_leader_under_traffic, nothing_stopped, refuse_loss
 from holdfast.stores.store import LOOK_S, Leadership, Store, store_of
 
 # How the primary was lost: it ended, fell silent, went with its node, or handed over; or a replica fell silent.
@@ -174,7 +174,7 @@ def begin(world: World, noun: str) -> Failover:
         traffic.hurry()
         load_meanwhile()
     if store.labelled and not injector(world).struck:  # after an earlier fault a member may rightly be silent
-        demand_one_leader(world, store)
+        demand_one_leader_under_traffic(world, store)
     warm_up(world)
     return store.incident(world)
 

@@ -7,11 +7,12 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.world import World
 from holdfast.stores.store import LOOK_S, Leadership, Store
 
+_SILENT = "time is over"  # as the observer reports a timeout
 _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
 
 
@@ -36,6 +37,21 @@ def demand_one_leader(world: World, store: Store) -> None:
 
     reason = "It is not certain who leads"
     world.eventually(store.leadership, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
+
+
+def demand_one_leader_under_traffic(world: World, store: Store) -> None:
+    """The same, but raises Unknown when a member answers in time only without the scenario's traffic."""
+    try:
+        demand_one_leader(world, store)
+    except Broken as disputed:
+        if _SILENT not in str(disputed) or not (traffic := world.find_traffic()):
+            raise
+        traffic.stop()
+        demand_one_leader(world, store)
+        raise Unknown(
+            f"the {store.name} answers in time only without this scenario's writes, so {nothing_stopped(world)}\n"
+            "Remedy:    Lower most_per_second in the profile, or raise the CPU limit of its pods."
+        ) from disputed
 
 
 def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:

@@ -6,16 +6,18 @@ import json
 import re
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Broken
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import AccessDenied, Broken, Unknown
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.world import World
 from holdfast.stores import leaders
 from holdfast.stores.postgres import writer
-from support.tests.stores.lab import PASSWORD, certificate, free_port, until, wrong_with
+from support.tests.stores.lab import PASSWORD, SPACE, certificate, free_port, until, wrong_with
 from support.tests.stores.postgres_lab import Members, patroni, running
 
 
@@ -131,3 +133,24 @@ def test_a_member_that_is_down_and_a_second_primary_are_red(tmp_path: Path) -> N
         for world in worlds:
             with pytest.raises(Broken, match="db-0, db-1 accepts writes"):
                 one_leads(world)
+
+
+@pytest.mark.parametrize(("limits", "rate"), [({}, 10), ({"cpu": "1"}, 10), ({"cpu": "150m"}, 5)])
+def test_a_database_with_little_cpu_gets_fewer_connections(members, tmp_path, limits, rate):
+    system = members.scenario(tmp_path).installation
+    system.cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"][0]["resources"] = {"limits": limits}
+    traffic = writer.write(system)
+    system.database.own_table.forget(traffic.ledger)
+    assert list(traffic.run.journal.rates.values()) == [rate]
+
+
+@pytest.mark.parametrize("recovers", [True, False])
+def test_a_primary_that_the_writers_overload_is_unknown_and_one_that_hangs_is_red(members, tmp_path, recovers):
+    world = members.scenario(tmp_path)
+    observer, database = world.installation.observer, world.installation.database
+    world.suite.limits = Limits(at_rest=0.3, steady=0)
+    one_leads(world)
+    observer.dropped = {members.port}
+    world.traffic = SimpleNamespace(stop=observer.dropped.clear if recovers else bool)
+    with pytest.raises(Unknown if recovers else Broken, match="most_per_second" if recovers else "who leads"):
+        leaders.demand_one_leader_under_traffic(world, database)

@@ -8,16 +8,17 @@ from dataclasses import dataclass, field
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed, place_of
 from holdfast.observer.plan import ProbePlan, Spec
+from holdfast.quota.quota import amount
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres.cluster import postgres_of
+from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.store import LOOK_S
 
 _RATE = 10.0  # writes per second: new connections, each costs the primary a process
 # Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
 _BESIDE_RATE = 5.0
-
+_SMALL_CPU = 0.3  # a CPU limit below which that rate is taken, too: a sign-in costs about 10 ms
 
 _PROBE = f"{__package__}.probe"
 _LEFT_S = 3.0  # seconds to remove leftovers: the janitor, which requests it, waits for five
@@ -70,10 +71,18 @@ def write(system: Installation) -> Traffic:
     except QuestionFailed:
         database.view(Deadline(LOOK_S))  # which tells if a pooler keeps the suite out
         raise
-    probe = direct_probe(system, DIRECT, database.leader_address, ledger, system.capped(_RATE))
+    probe = direct_probe(system, DIRECT, database.leader_address, ledger, system.capped(_steady_rate(database)))
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
     return Writers(run, ledger, DIRECT, members=database)
+
+
+def _steady_rate(database: Postgres) -> float:
+    containers = (one for pod in database.system.parts.bodies(database.name) for one in pod["spec"]["containers"])
+    limits = [
+        one.get("resources", {}).get("limits", {}) for one in containers if one["name"] == database.entry.container
+    ]
+    return _BESIDE_RATE if any(amount(one.get("cpu", 1)) < _SMALL_CPU for one in limits) else _RATE
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:
