@@ -105,11 +105,11 @@ def _formerly(names: Sequence[str]) -> Iterator[tuple[str, str]]:
 
 
 def _named(scenario: Any, config: Any) -> set[str]:
-    """The promises of the earlier scenarios that --name has selected; empty when it means all of today's."""
-    earlier = {name: {one for one, new in _formerly([name]) if new == scenario.name} for name in config.name or ()}
-    if any(not found and re.search(name, scenario.name) for name, found in earlier.items()):
+    """The promises of the earlier scenarios that --name has selected; empty, for all, when it fits today's name."""
+    names = config.name or ()
+    if any(name in scenario.name or re.search(name, scenario.name) for name in names):
         return set()
-    return {promise for found in earlier.values() for promise in found}
+    return {promise for promise, new in _formerly(names) if new == scenario.name}
 
 
 def _keep(scenario: Any, chosen: Collection[str]) -> None:
@@ -124,4 +124,6 @@ def _keep(scenario: Any, chosen: Collection[str]) -> None:
     for before, step in pairwise(steps):
         if step.step_type == "then" != before.step_type and step.keyword.strip() in ("And", "But"):
             step.keyword = "Then"
+    if others:  # its name still speaks of them
+        scenario.description = [*scenario.description, f"Not selected, so not checked: {', '.join(sorted(others))}."]
     scenario.steps, scenario.tags = steps, [tag for tag in scenario.tags if tag not in others]

@@ -116,12 +116,13 @@ def test_to_leave_one_promise_out_keeps_the_others_of_its_fault():
     [
         ("Nothing confirmed is lost when the leading database is killed", [["PG-104"]]),
         ("^Only one database leads when a leader that hung goes on$", [["PG-104", "PG-105"]]),
-        ("leading database crashes", [["PG-102"]]),
+        ("soon after the leading database crashes", [["PG-102"]]),
+        ("leading database crashes", [["PG-102", "PG-104"]]),
         ("leading database is killed", [["PG-102", "PG-104"]]),
         ("and only one leads", [["PG-103", "PG-104", "PG-105"]]),
     ],
 )
-def test_an_earlier_name_selects_what_it_did(name, ids):
+def test_an_earlier_name_selects_what_it_did_and_a_part_of_todays_everything(name, ids):
     assert [found for found, _ in chosen("--name", name)] == ids
 
 
