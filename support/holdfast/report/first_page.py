@@ -65,6 +65,7 @@ _LINKS = (
 _WIDEST = 65  # per cent of the column for the longest bar; the rest is for its words
 _CLOSE = 0.8  # share of the promised time above which an outage is close to the limit
 _SHOWN = 400  # characters of a cause; the whole message is behind the link
+_TOO_SLOW = re.compile(r"Seen: +the settings allow ")  # as RecoveryBudget.cause says it
 _HOW = "From the failure on, an observer inside the cluster tried again and again, whatever the answer."
 _TIMED = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at a pace
 of their own: the number a second is no limit of the system, unless some are turned away."""
@@ -147,7 +148,9 @@ def issues(verdict: Verdict, status: str) -> list[Issue]:
 
 def _told(message: str, results: Sequence[Result]) -> Issue:
     first, *rest = message.splitlines() or [results[0].name]
-    causes = [line for line in rest if line.startswith(("Cause:", "Known:"))] or rest[:1]
+    # Settings that are too slow explain more than a diagnosis, which may only see what the fault has done.
+    slow = [line for line in rest if _TOO_SLOW.match(line)]
+    causes = [*slow, *(line for line in rest if line.startswith(("Cause:", "Known:")))] or rest[:1]
     causes += [line for line in rest if line.startswith("Remedy:") and line not in causes]
     return Issue(first[:LINE], [_shortened(re.sub(r"^Cause: +", "Why: ", line)) for line in causes], results)
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.catalogue import Promise
+from holdfast.observer.recovery_budget import budget
 from holdfast.report.first_page import render
 from holdfast.report.metrics import Answers, Use, Used
 from holdfast.report.outages import Failure, Outage, read_failures
@@ -54,6 +55,12 @@ def test_what_is_broken_stands_first_with_its_cause_and_the_way_to_check_it_agai
     ):
         assert words in told
     assert "9 rings" not in told, "details are behind the link"
+
+
+def test_settings_that_are_too_slow_stand_before_what_the_fault_has_done() -> None:
+    cause = budget("takeover", ("down-after", 60)).cause(30)
+    told = page(replace(LOST, message=f"It took too long.\nCause:     2 of 3 replicas\nSeen:      {cause}"))
+    assert told.index("down-after 60") < told.index("2 of 3 replicas")
 
 
 @pytest.mark.parametrize(
