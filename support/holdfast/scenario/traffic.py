@@ -287,6 +287,15 @@ class Writers(Traffic):
     dense: bool = True
     goes_on: bool = True
 
+    def warm_up(self, within: float) -> None:
+        """Also raises Unknown when writes keep failing before the first fault, which could then not be judged."""
+        Traffic.warm_up(self, within)
+        if not self.run.journal.marks and self._steady() < self.needed:
+            raise Unknown(
+                f"writes keep failing before any fault, so nothing was stopped: never {self.needed} in a row\n"
+                "Remedy:    If they time out, lower most_per_second in the profile, or raise the CPU limit of its pods."
+            )
+
 
 def begin(world: World, traffic: Traffic) -> None:
     """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline."""

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from holdfast.base.waiting import Unknown
 from holdfast.observer.agent.probes import HttpProbe as Probe
 from holdfast.observer.agent.result import Result
 from holdfast.observer.agent.runs import Runs, now
@@ -15,6 +18,7 @@ from holdfast.observer.attempts import Journal, Outcome, newest_row
 from holdfast.observer.downtime import downtime
 from holdfast.observer.ledger import compare
 from holdfast.observer.plan import HttpProbe, ProbePlan
+from holdfast.scenario.traffic import Writers
 from support.tests.observers.test_ledger import attempts, stored
 from support.tests.observers.test_observers_downtime import steady
 
@@ -56,3 +60,12 @@ def test_the_wait_for_a_replica_is_not_booked_on_the_client(tmp_path: Path, monk
     made = asyncio.run(story()).attempts("cache")
     assert {(one.outcome, one.ok) for one in made} == {("uncopied", True)}
     assert min(one.seconds for one in made) < 0.3
+
+
+@pytest.mark.parametrize("last", ["ok", "uncopied", "fail"])
+def test_no_fault_begins_while_writes_keep_failing(last: Outcome) -> None:
+    made = [*attempts(300), *attempts(5, last, 300)]
+    run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_: None)
+    writers = Writers(run, "ledger", made[0].probe, most=0)
+    with pytest.raises(Unknown, match="most_per_second") if last == "fail" else nullcontext():
+        writers.warm_up(0.1)

@@ -135,13 +135,13 @@ def test_a_member_that_is_down_and_a_second_primary_are_red(tmp_path: Path) -> N
                 one_leads(world)
 
 
-@pytest.mark.parametrize(("limits", "rate"), [({}, 10), ({"cpu": "1"}, 10), ({"cpu": "150m"}, 5)])
+@pytest.mark.parametrize(("limits", "rate"), [({}, 10), ({"cpu": "1"}, 10), ({"cpu": "150m"}, 4)])
 def test_a_database_with_little_cpu_gets_fewer_connections(members, tmp_path, limits, rate):
     system = members.scenario(tmp_path).installation
     system.cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"][0]["resources"] = {"limits": limits}
     traffic = writer.write(system)
     system.database.own_table.forget(traffic.ledger)
-    assert list(traffic.run.journal.rates.values()) == [rate]
+    assert (*traffic.run.journal.rates.values(), traffic.dense) == (rate, rate == 10)
 
 
 @pytest.mark.parametrize("recovers", [True, False])

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed, place_of
@@ -18,7 +18,8 @@ from holdfast.stores.store import LOOK_S
 _RATE = 10.0  # writes per second: new connections, each costs the primary a process
 # Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
 _BESIDE_RATE = 5.0
-_SMALL_CPU = 0.3  # a CPU limit below which that rate is taken, too: a sign-in costs about 10 ms
+# Under a lower CPU limit the sign-ins, at about 10 ms each, would starve the server and slow down its restart.
+_LITTLE_CPU, _GENTLE_RATE, _GENTLE_MOST = 0.3, 4.0, 20.0
 
 _PROBE = f"{__package__}.probe"
 _LEFT_S = 3.0  # seconds to remove leftovers: the janitor, which requests it, waits for five
@@ -71,18 +72,20 @@ def write(system: Installation) -> Traffic:
     except QuestionFailed:
         database.view(Deadline(LOOK_S))  # which tells if a pooler keeps the suite out
         raise
-    probe = direct_probe(system, DIRECT, database.leader_address, ledger, system.capped(_steady_rate(database)))
+    gentle = _has_little_cpu(database)
+    probe = direct_probe(
+        system, DIRECT, database.leader_address, ledger, system.capped(_GENTLE_RATE if gentle else _RATE)
+    )
     left = [probe.asking(statement) for statement in database.own_table.left(ledger)]
     run = system.observer.start(ProbePlan([probe], LONGEST_S, left))
-    return Writers(run, ledger, DIRECT, members=database)
+    writers = Writers(run, ledger, DIRECT, members=database)
+    return replace(writers, most=_GENTLE_MOST, dense=False) if gentle else writers
 
 
-def _steady_rate(database: Postgres) -> float:
+def _has_little_cpu(database: Postgres) -> bool:
     containers = (one for pod in database.system.parts.bodies(database.name) for one in pod["spec"]["containers"])
-    limits = [
-        one.get("resources", {}).get("limits", {}) for one in containers if one["name"] == database.entry.container
-    ]
-    return _BESIDE_RATE if any(amount(one.get("cpu", 1)) < _SMALL_CPU for one in limits) else _RATE
+    own = (one.get("resources", {}) for one in containers if one["name"] == database.entry.container)
+    return any(amount(one.get("limits", {}).get("cpu", 1)) < _LITTLE_CPU for one in own)
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:
