@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from holdfast.base.waiting import Deadline
 from holdfast.checks import cold_start
 from holdfast.scenario import fault_injection
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.workloads import Workload, are_complete
 from holdfast.scenario.world import World
 from holdfast.stores.store import Store
 from holdfast.workloads import hung_instance, liveness, replacement
@@ -26,9 +28,22 @@ def demand_complete(world: World, name: str, limit: float) -> None:
             _demand_instances(world, part, limit)
         return
     if isinstance(store := world.the(Workload, name), Store):
-        store.demand_complete(world, limit)
+        _demand_store(world, store, limit)
     else:
         _demand_instances(world, name, limit)
+
+
+def _demand_store(world: World, store: Store, limit: float) -> None:
+    """In the general features its pods must be ready within the same time: until then no Service leads to them."""
+    if not (system := world.installation).subject:
+        store.demand_complete(world, limit)
+        return
+    if incident := world.find_incident(Incident):
+        incident.await_end()
+    deadline = Deadline(limit)
+    store.demand_complete(world, limit)
+    reason = f"The {store.name} is not complete again within {limit:g} s"
+    world.eventually(lambda _: [system.parts.state(store.name)], are_complete(), deadline.left(), reason)
 
 
 def _demand_system(world: World, limit: float) -> None:

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
+from holdfast.checks.completeness import demand_complete
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.lab import ADDRESSES, PROXY, SPACE, free_port, haproxy, ipv6_port, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, lab, namespace, read_back
@@ -140,3 +141,15 @@ def test_nothing_needs_the_command_config(servers: Servers) -> None:
     assert cache.not_persistent() == ["cache data is not on a persistent volume: redis-1"]
     told = servers.cache(namespace(), volume={"claim": "data", "size": "1Gi", "path": "/data"})
     assert told.data_folders(told.leading_pod()) == ["/data"]
+
+
+def test_a_replica_that_follows_but_is_not_ready_leaves_it_incomplete(pair: Servers) -> None:
+    cluster = namespace()
+    world = pair.within(cluster, writes_to="master")
+    cluster.serve("master", "redis-0", port=pair.port)
+    world.installation.subject = "sessions"
+    demand_complete(world, "sessions", 5)
+    cluster.objects["pods", SPACE, "redis-1"]["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+    cluster.objects["statefulsets", SPACE, "redis"]["status"]["readyReplicas"] = 1
+    with pytest.raises(Broken, match="1 of 2"):
+        demand_complete(world, "sessions", 0.5)
