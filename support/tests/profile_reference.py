@@ -36,13 +36,14 @@ def _tables() -> Iterator[str]:
 
 
 def _sections() -> dict[str, type[BaseModel]]:
-    """Each section by the key under which it stands, in the order of the profile."""
+    """Each section by the key under which it stands, in the order of the profile; a key that is taken, by its path."""
     found: dict[type[BaseModel], str] = {}
     waiting: list[type[BaseModel]] = [Profile]
     while waiting:
-        below = {_section_in(field.annotation): name for name, field in waiting.pop(0).model_fields.items()}
+        above = waiting.pop(0)
+        below = {_section_in(field.annotation): name for name, field in above.model_fields.items()}
         new = {section: name for section, name in below.items() if section and section not in found}
-        found |= new
+        found |= {one: f"{found[above]}.{name}" if name in found.values() else name for one, name in new.items()}
         waiting += new
     return {name: section for section, name in found.items()}
 
