@@ -93,7 +93,7 @@ RISKY = {
     "a silent master, by default": (made.watched_redis(), "RD-102, RD-103"),
     "no Sentinel": (
         spoilt(made.watched_redis(), lambda api: api.drop("deployments", "sessions-sentinel", NS)),
-        "RD-108",
+        "RD-102, RD-103",
     ),
     "a forgetful Redis": (
         spoilt(
@@ -162,7 +162,7 @@ def test_several_members_with_nobody_above_them() -> None:
     assert "which an operator fails over" in discover(api.cluster(), NS, "").found[0].what
     for name in ("orders-db", "orders-db-repl"):
         del api.get("services", name, NS)["spec"]["selector"]["role"]
-    assert risks(api) == ["nothing fails it over: writes stop until its primary is back (PG-111)"]
+    assert risks(api) == ["nothing fails it over: writes stop until its primary is back (PG-102, PG-103)"]
 
 
 def test_every_promise_that_is_named_is_in_the_catalogue() -> None:

@@ -23,7 +23,7 @@ TAKEOVER_S = 30.0  # seconds that PG-103 promises
 ASYNCHRONOUS = "replicas are asynchronous: confirmed writes can be lost in a failover (PG-104)"
 PAUSED = "automatic failover is paused: no member takes over (PG-102, PG-103, PG-106)"
 UNPUBLISHED = "no publication of its database may take in new tables"
-_NO_FAILOVER = "nothing fails it over: writes stop until its primary is back (PG-111)"
+_NO_FAILOVER = "nothing fails it over: writes stop until its primary is back (PG-102, PG-103)"
 _OFF = ("off", "false", "no", "0")
 
 

@@ -18,7 +18,7 @@ _PORT, _CLUSTER_PORT, _SENTINEL_PORT = 6379, 16379, 26379
 _ENDANGERED = PromisesAtRisk(spare="RD-103", readiness="RD-102", budget="RD-102", machines="RD-103", volume="RD-105")
 _ALONE = PromisesAtRisk(spare="", readiness="RD-108", budget="", machines="", volume="RD-108")
 _TAKEOVER_S = 30.0  # seconds that RD-102 and RD-103 promise
-_NO_FAILOVER = "nothing fails it over: writes stop until its master is back (RD-108)"
+_NO_FAILOVER = "nothing fails it over: writes stop until its master is back (RD-102, RD-103)"
 
 
 def is_redis(one: Workload) -> bool:

@@ -89,11 +89,12 @@ class CacheView:
 
 
 def agrees_on_one_master(followers: int, watchers: int) -> ComplaintMatcher[CacheView]:
+    def complaints(view: CacheView) -> list[str]:
+        several = sum(one.role == "master" for one in view.servers) > 1  # then every gap only follows from that
+        return [*([] if several else gaps_in(view, followers, watchers)), *disputes_in(view)]
+
     named = f"{followers} online replicas, named by {watchers} Sentinels that know each other"
-    return without_complaints(
-        f"one master with {named if watchers else 'all its replicas online'}",
-        lambda view: [*gaps_in(view, followers, watchers), *disputes_in(view)],
-    )
+    return without_complaints(f"one master with {named if watchers else 'all its replicas online'}", complaints)
 
 
 def disputes_in(view: CacheView) -> list[str]:
