@@ -29,6 +29,7 @@ spec:
         - name: postgres
           env:
             - {name: PGUSER, value: holdfast}
+            - {name: PGDATABASE, value: postgres}
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: postgres, key: password}}}
           resources:
             requests: {cpu: 20m, memory: 96Mi}
