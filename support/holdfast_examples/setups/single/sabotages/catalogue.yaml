@@ -42,7 +42,7 @@
           - op: replace
             path: /spec/template/spec/containers/0/args/2
             value: >-
-              exec valkey-server /etc/valkey/valkey.conf - --appendonly no --save ""
+              exec valkey-server /etc/valkey/valkey.conf --appendonly no --save "" -
               < <(echo "user $VALKEY_USER on >$VALKEY_PASSWORD ~app:* +@all")
   restart: [StatefulSet/valkey]
 - id: RD-S-07
@@ -61,6 +61,6 @@
           - op: replace
             path: /spec/template/spec/containers/0/args/2
             value: >-
-              exec valkey-server /etc/valkey/valkey.conf - --appendonly no --save 900 1
+              exec valkey-server /etc/valkey/valkey.conf --appendonly no --save 900 1 -
               < <(echo "user $VALKEY_USER on >$VALKEY_PASSWORD ~app:* +@all")
   restart: [StatefulSet/valkey]
