@@ -26,7 +26,8 @@ def main() -> None:
     settings = Monolith.load()
     if settings.coverage and "coverage" not in sys.modules:
         # The same process, so whoever knows its number still does. SIGUSR1 writes down which lines have run.
-        measured = ["-m", "coverage", "run", "--save-signal=USR1", "--source=svetu.monolith"]
+        # Unbuffered: the signal's handler prints, which raises while a buffered log line is being written.
+        measured = ["-u", "-m", "coverage", "run", "--save-signal=USR1", "--source=svetu.monolith"]
         os.execv(sys.executable, [sys.executable, *measured, "-m", "svetu.monolith"])  # noqa: S606
     database = Database(
         place(settings.monolith_database, settings.database_password),
