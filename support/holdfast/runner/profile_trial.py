@@ -28,6 +28,7 @@ from holdfast.web.observer_blocked import refuse_if_blocked
 
 _AT_ONCE = 16  # subjects
 _BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten
+_NO_PAGE = (401, 403, 404)  # discover cannot know which paths are pages
 _TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
 
 
@@ -95,6 +96,7 @@ def _pages(system: GenericSystem) -> Iterator[str]:
     site = system.profile.site
     pages = {name: visitors.open_page(way, site) for name, way in system.ways.items()}
     refuse_if_blocked(system, pages.values())
-    yield from (
-        f"through {name}: {wrong}" for name, page in pages.items() if (wrong := visitors.wrong_with(page, site))
-    )
+    for name, page in pages.items():
+        if wrong := visitors.wrong_with(page, site):
+            remedy = "; name a `page` that anybody may see, or this one's `status`" if page.status in _NO_PAGE else ""
+            yield f"through {name}: {wrong}{remedy}"

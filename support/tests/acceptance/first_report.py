@@ -26,7 +26,7 @@ def embedded_run() -> str:
 def script(psql: str, namespace: str = "databases", more: str = "", kubeconfig: str = "") -> str:
     """The quickstart's way to a first failover, for Bash in an empty folder with `holdfast` on the PATH.
 
-    `psql` runs SQL as an administrator of the database, `more` is a further line of the profile, and the run itself
+    `psql` runs SQL as an administrator of the database, `more` are further lines of the profile, and the run itself
     signs in with `kubeconfig`, where one is given.
     """
     page = (project_dir() / "support/docs/quickstart.md").read_text(encoding="utf-8")

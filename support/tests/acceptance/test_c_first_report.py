@@ -42,7 +42,8 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_
     way = first_report.script(
         psql=f"{asked} -h /run/postgresql -U postgres -v ON_ERROR_STOP=1",
         namespace=HOME,
-        more=f"observer: {{image: {OWN_IMAGE}}}",  # this cluster reaches no registry
+        # The shop has no page at /, and this cluster reaches no registry.
+        more=f"    page: /accounts/login/\nobserver: {{image: {OWN_IMAGE}}}",
         kubeconfig=str(kubeconfig),
     )
     path = f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"

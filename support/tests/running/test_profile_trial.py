@@ -67,7 +67,7 @@ def test_a_page_that_answers_is_told_and_disproves_the_warning(observer: Observe
     assert (found.exit_code, found.warnings) == (ExitCode.OK, [])
 
 
-@pytest.mark.parametrize(("more", "told"), [({"page": "/gone"}, "answered 404"), ({"contains": "Notes"}, "without")])
+@pytest.mark.parametrize(("more", "told"), [({"page": "/gone"}, "a `page`"), ({"contains": "Notes"}, "without")])
 def test_a_wrong_page_is_a_difference(observer: Observer, more: dict[str, str], told: str) -> None:
     with served(pages({"/": (200, "")}), None) as port:
         found = trial(fitting(site(port, **more)), observer)
