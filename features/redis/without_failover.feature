@@ -1,7 +1,7 @@
 @needs.redis.no_failover
 Feature: A cache that nothing takes over from
 
-  Many a cache runs alone, or has copies that only serve readers. When it
+  Often a cache runs alone, or has copies that only serve readers. When it
   crashes, nobody can save anything until it has started again. That must happen
   by itself and soon, and everything that it had confirmed must still be there.
 
