@@ -69,7 +69,7 @@ def _mistakes_in_promises(body: Any) -> Iterable[str]:
 
 
 def _own(body: Any) -> tuple[dict[str, bool], list[str]]:
-    """The switches under `own` as booleans, and what is wrong there; only the systems under `promises` know it."""
+    """The booleans under `own`, defaults included, and what is wrong there. The schema is that of `promises`."""
     if not isinstance(body, dict) or not isinstance(body.get("promises"), list):
         return {}, []
     models = own_sections()
@@ -83,7 +83,7 @@ def _own(body: Any) -> tuple[dict[str, bool], list[str]]:
         section = wanted[0].model_validate(own)
     except ValidationError as error:
         return {}, tell(error, wanted[0], "own")
-    return {key: value for key, value in section if key in own and isinstance(value, bool)}, []
+    return {key: value for key, value in section if isinstance(value, bool)}, []
 
 
 def _refusal(file: Path, mistakes: Iterable[str]) -> Refusal:

@@ -221,8 +221,10 @@ class Profile(_Stores):
             return ""
         found: Any = self.section(section)
         if section == "own":
-            there = bool(found.get(part))
-        elif isinstance(found, dict):
+            from holdfast.profiles.own import why_shut  # here, because the systems build on this module
+
+            return "" if found.get(part) else why_shut(self.promises, part)
+        if isinstance(found, dict):
             there = any(getattr(one, part or "name", True) for one in found.values())
         else:
             there = found is not None

@@ -244,3 +244,11 @@ def test_many_entries_take_linear_time() -> None:
     begun = time.process_time()
     assert len(loaded(entries(20_000)).workloads) == 20_001
     assert time.process_time() - begun < 4  # comparing each name with all others takes twice as long alone
+
+
+def test_a_door_is_open_by_default_and_a_shut_one_is_named_in_the_words_of_its_docstring() -> None:
+    shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
+    assert loaded(shop.replace("  receipts: true\n", "")).lacking("own.receipts") == ""
+    told = loaded(shop.replace("  receipts: true", "  receipts: false")).lacking("own.receipts")
+    assert told.startswith("runs only where receipts are filled in later")
+    assert told.endswith("(profile key own.receipts)")
