@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.checks import completeness, nodes, served
+from holdfast.checks import completeness, dependencies, nodes, served
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import fault_injection
@@ -28,7 +28,7 @@ def customers_are_back(context: BehaveContext, are_back: str, limit: Duration) -
 @then("customers {are_back:Back} again within {limit:Duration} {moment:Moment}")
 def customers_are_back_after(context: BehaveContext, are_back: str, limit: Duration, moment: str) -> None:
     """The same, but the time counts from a later moment."""
-    judged = failover.MOMENTS[moment](context.world, limit)
+    judged = dependencies.MOMENTS[moment](context.world, limit)
     reason = f"Customers {are_back} again within {limit} {moment}: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"customers served within {limit}"), reason)
 
@@ -90,6 +90,12 @@ def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
     """Every instance from before the failure is still running."""
     seen = served.lives(context.world.incident, part)
     expect(seen, served.are_the_same(), f"An instance of the {part} did not keep running")
+
+
+@then("no instance of the website was restarted meanwhile")
+def website_was_not_restarted(context: BehaveContext) -> None:
+    """Until customers were served again, every instance of every program that serves it kept running."""
+    dependencies.demand_no_restart(context.world)
 
 
 @then("no instance of the application was taken out of service")

@@ -1,5 +1,6 @@
 # web: catalogue of promises of any website on Kubernetes, behind a Service or an entrance of the cluster. Nothing but a profile is
-# needed: an address, and the workloads that serve it. WB-107 needs to know how customers have something confirmed (key `write`).
+# needed: an address, and the workloads that serve it. WB-107 needs to know how customers have something confirmed (key `journey`
+# or `write`), and WB-111 which stores it depends on (key `uses`).
 # Words used here
 #   source    `general` = a promise that every website makes to its customers
 #   evidence  what independent observation proves the promise
@@ -88,6 +89,16 @@ requirements:
   evidence: evictions of two instances at once
   limit: none
   refusal: the second one, until the first is replaced
+  harm: disruptive
+- id: WB-111
+  capability: Not interrupted
+  title: The website works again by itself within 30 seconds after its database or cache is back, and is not restarted meanwhile.
+  source: general
+  priority: P0
+  evidence: >-
+    customers come while the primary of each store that it `uses` crashes; the store is back when a writer of the suite's
+    own is confirmed again; restart counts of the website's pods
+  limit: 30 s; 0 restarts
   harm: disruptive
 
 # ------------------------------------------------------------------ Kept

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from holdfast.autoscaler import sizes
-from holdfast.checks import cold_start, nodes
+from holdfast.checks import cold_start, dependencies, nodes
 from holdfast.checks.completeness import WEBSITE
 from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.victim import LOSSES, REMOVED, SHUT_DOWN, Victim, keep, strike
+from holdfast.scenario.victim import CRASHES, LOSSES, REMOVED, SHUT_DOWN, Victim, keep, strike
 from holdfast.scenario.world import World
 from holdfast.workloads import hung_instance, replacement, rollout
 
@@ -75,6 +75,7 @@ _APPLICATION = [
     Victim("the release", {"is withdrawn": rollout.take_back}),
 ]
 _WEBSITE = [
+    Victim("the database or cache that it uses", {CRASHES: dependencies.crash}),
     Victim(
         f"an instance of the {WEBSITE}",
         {word: _of_website(_lose_instance, LOSSES[word]) for word in (REMOVED, SHUT_DOWN)} | {"hangs": _hang_instance},

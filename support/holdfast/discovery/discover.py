@@ -16,6 +16,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery import web
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace, read
+from holdfast.discovery.uses import with_uses
 from holdfast.discovery.workload import Found, Workload, program_of, workloads
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles.stores import KINDS
@@ -120,7 +121,8 @@ def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]
             name = f"{name} {word}"
         found[name] = replace(one, name=name)
     named = list(found.values())
-    return [*named[len(sites) :], *named[: len(sites)]]
+    described = named[len(sites) :]
+    return [*described, *with_uses(named[: len(sites)], [one for one in described if one.section], everything)]
 
 
 def _other_store(one: Workload) -> str:

@@ -34,7 +34,7 @@ _HERE = Path(__file__).parent
 _ROLE = "holdfast.dev/role=observer"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 # Pure Python: the image has the C library that the first one needs.
-_PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe")
+_PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe", "python-jsonpath")
 WORKLOAD = Workload(
     "daemonsets",
     "observer",
@@ -203,6 +203,10 @@ class Observer:
     def ask_dns(self, host: str, *, within: float = 3.0, node: str | None = None) -> list[str]:
         """The addresses of a name as the cluster resolves it; none when it does not."""
         return list(self._ask({"kind": "dns", "host": host}, within, node)["addresses"])
+
+    def ask(self, question: dict[str, Any], within: float) -> dict[str, Any]:
+        """Runs one raw agent query."""
+        return self._ask(question, within, None)
 
     def start(self, plan: ProbePlan, node: str | None = None) -> ProbeRun:
         """Begins a run on the agent of a node (None: one that no fault hits, if there is such). ObserverError."""

@@ -92,6 +92,19 @@ class WriteProbe:
 
 
 @dataclass(frozen=True, slots=True)
+class JourneyProbe:
+    """A customer's actions. `journey`: what agent/journeys.py needs for them, credentials included."""
+
+    name: str
+    rate: float
+    within: float
+    journey: Mapping[str, Any] = field(repr=False)
+
+    def spec(self) -> Spec:
+        return {"kind": "journey", "name": self.name, "rate": self.rate, "within": self.within, **self.journey}
+
+
+@dataclass(frozen=True, slots=True)
 class StoreProbe:
     """A store's writer: PROBE of the module `probe.py` beside its `kind.py`, which gets `settings` in its spec."""
 

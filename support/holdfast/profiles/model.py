@@ -26,6 +26,8 @@ _ABSENT = {
     "no_failover": "it is for a store without failover",
     "copies": "it has no replica",
     "replication": "it has no replica",
+    "write": "the profile names no write, and no journey with one",
+    "uses": "the profile names no store that the website uses",
     "switchover": "holdfast cannot ask it for a switchover",
 }
 
@@ -225,7 +227,7 @@ class Profile(_Stores):
 
             return "" if found.get(part) else why_shut(self.promises, part)
         if isinstance(found, dict):
-            there = any(getattr(one, part or "name", True) for one in found.values())
+            there = any(getattr(one, f"has_{part}", getattr(one, part or "name", True)) for one in found.values())
         else:
             there = found is not None
         return "" if there else _ABSENT.get(part, f"the profile names no {(part or section).replace('_', ' ')}")

@@ -31,6 +31,7 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
         yield from unknown(body, (*path, "reaches"), entries)
     for site in words_at(body, "web"):
         yield from unknown(body, ("web", site, "workloads"), entries)
+        yield from unknown(body, ("web", site, "uses"), [name for name, place in places if place[0] in KINDS])
     yield from unknown(body, ("fault_proxy", "routes"), entries)
     for kind in words_at(body, "promises"):
         if kind == DATABASE and not any(body.get(key) and KINDS[key].section.noun == kind for key in KINDS):

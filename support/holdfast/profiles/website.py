@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+import json
 import re
+from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
 from pydantic import Field, field_validator, model_validator
 
+from holdfast.profiles import sentences
+from holdfast.profiles.actions import PLACEHOLDER, Action, Sentences
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
+
+_WRITES = "writes something"
+_DONE = (200, 201, 202, 204)  # statuses that acknowledge a write
 
 
 class Write(Section):
@@ -36,6 +43,33 @@ class Write(Section):
             raise ValueError("read must have {id} in it where the website gives the names")
         return self
 
+    @property
+    def actions(self) -> dict[str, Action]:
+        """The actions of which this is the short form."""
+
+        def templated(text: str, name: str = "id") -> str:
+            """Only {id} stands for something here."""
+            return PLACEHOLDER.sub(lambda one: f"{{{name}}}" if one[1] == "id" else f"{{{one[0]}}}", text)
+
+        known_as = "given" if self.id else "id"
+        write = {"post": templated(self.path), "method": self.method, "expect": {"status": [*_DONE]}}
+        write |= {"json": json.loads(templated(json.dumps(self.body, default=str))), "confirmed_by": "finds it again"}
+        if self.id:
+            write["keep"] = {known_as: "$" + "".join(f"[{json.dumps(key)}]" for key in self.id.split("."))}
+        found = {_WRITES: write, "finds it again": {"get": templated(self.read, known_as), "expect": {"status": 200}}}
+        if self.remove:
+            write["undone_by"], found["removes it"] = "removes it", {"delete": templated(self.remove, known_as)}
+        return {name: Action.model_validate(one) for name, one in found.items()}
+
+
+class Journey(Section):
+    """What a typical customer does in the shipped promises; each a sentence of an action, or a list of them."""
+
+    first: Sentences = []
+    """what is done once, such as: signs in"""
+    again: Sentences = Field(min_length=1)
+    """what is done again and again while something is broken, such as: buys 1 ring"""
+
 
 class Web(Section):
     """A website as its customers reach it."""
@@ -55,7 +89,13 @@ class Web(Section):
     authority: str = ""
     """a private certificate authority that its customers trust: <Secret or ConfigMap>/<key>, such as site-tls/ca.crt"""
     write: Write | None = None
-    """how customers have something confirmed; without it nothing of that is promised"""
+    """the short form of a journey of one write without sign-in"""
+    actions: dict[str, Action] = {}
+    """what its customers do, each by the words that a feature has for it, such as `buys {pieces} ring(s)`"""
+    journey: Journey | None = None
+    """which of these actions are the traffic of the shipped promises about confirmed things and about its stores"""
+    uses: list[str] = []
+    """the names of the databases and caches of this profile that it depends on"""
     workloads: list[str] = []
     """the names of the workloads that serve it, from the Ingress inwards"""
 
@@ -84,6 +124,31 @@ class Web(Section):
         if self.authority and not self.https_address:
             raise ValueError("authority is named, but url does not begin with https://")
         return self
+
+    @model_validator(mode="after")
+    def _actions_fit(self) -> Web:
+        if self.write and self.journey:
+            raise ValueError("write is the short form of a journey: keep one of the two")
+        if found := sentences.mistakes(
+            self.actions, [*self.journey.first, *self.journey.again] if self.journey else ()
+        ):
+            raise ValueError("; ".join(found))
+        return self
+
+    @property
+    def usual(self) -> tuple[Mapping[str, Action], Journey] | None:
+        """The journey of the shipped promises with its actions, also where `write` stands for them."""
+        if self.write:
+            return self.write.actions, Journey(again=[_WRITES])
+        return (self.actions, self.journey) if self.journey else None
+
+    @property
+    def has_write(self) -> bool:
+        """Whether that journey has something confirmed."""
+        if not (usual := self.usual):
+            return False
+        named = filter(None, (sentences.said(one, usual[0]) for one in usual[1].again))
+        return any(action.confirmed_by for one in named for action in sentences.within(usual[0], one.name))
 
     @property
     def https_address(self) -> bool:

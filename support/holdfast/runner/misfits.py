@@ -22,6 +22,7 @@ from holdfast.runner.subjects import runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
 from holdfast.scenario.victim import Victim
+from holdfast.web.journeys import doing, rehearsal
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
@@ -29,11 +30,12 @@ _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
     """A line with the reason and the remedy for each such step of these scenarios."""
     subjects = cache(partial(_subjects, vocabulary.readable(profile_names())))
-    running = ((one, [of for of in subjects(str(one.feature.filename)) if not of.skips(one)]) for one in scenarios)
+    running = [(one, [of for of in subjects(str(one.feature.filename)) if not of.skips(one)]) for one in scenarios]
     steps = [(step, of) for one, of in running for step in one.all_steps]
     definitions = [(step, of, known.find_step_definition(step)) for step, of in steps if of]
     check = _Check(vocabulary.registered())
     found = [line for step, of, definition in definitions if definition for line in check.lines(step, definition, of)]
+    found += dict.fromkeys(line for one, of in running for line in _in_journey(one, of, known))
     if undefined := [(step, of) for step, of, definition in definitions if not definition]:
         with vocabulary.everything():  # they may be those of a system that is not in play
             check = _Check(vocabulary.registered())
@@ -41,6 +43,25 @@ def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
                 if definition := registry.find_step_definition(step):
                     found += check.lines(step, definition, of)
     return found
+
+
+def _in_journey(scenario: Any, subjects: Sequence[_Subject], known: StepRegistry) -> Iterator[str]:
+    """Actions that lack a value, and those that cannot be meant because a shipped sentence has the same words."""
+    profiles = [one.profile for one in subjects if one.profile]
+    if not doing.names(vocabulary.registered().profiles):
+        return
+    steps = []
+    for step in scenario.all_steps:
+        first = known.find_step_definition(step)
+        of_actions = (one for one in known.steps[step.step_type] if ":Action}" in one.pattern)
+        if not (match := next(filter(None, (one.match(step.name) for one in of_actions)), None)):
+            continue
+        if ":Action}" in first.pattern:
+            steps.append((step, match))
+        elif not vocabulary.owners_of(first.location.filename):  # a system's own steps may share words with its actions
+            yield f'{step.location}: "{step.name}" is a shipped sentence, too. Give the action another name.'
+    for profile in profiles:
+        yield from rehearsal.mistakes(profile, steps)
 
 
 class _Subject:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
+from itertools import takewhile
 
 from holdfast.base.errors import Refusal
 from holdfast.base.limits import Limits
@@ -17,6 +18,7 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.profiles import Profile
+from holdfast.profiles.actions import placeholders
 from holdfast.runner.equipment import source_of_pods
 from holdfast.runner.profile_check import Checked
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
@@ -24,6 +26,8 @@ from holdfast.scenario.world import World
 from holdfast.stores.store import LOOK_S, store_of
 from holdfast.web import visitors
 from holdfast.web.generic_system import GenericSystem
+from holdfast.web.journeys import script
+from holdfast.web.journeys.customer import Customer, wrong_answer
 from holdfast.web.observer_blocked import refuse_if_blocked
 
 _AT_ONCE = 16  # subjects
@@ -47,7 +51,9 @@ def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) 
 def tried(checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str) -> Checked:
     """With what each store and website of the profile has answered."""
     profile = checked.profile
-    if profile is None or not (subjects := [*profile.stores, *(profile.web if "web" in profile.promises else ())]):
+    web = profile.web.items() if profile else ()
+    sites = [name for name, site in web if site.actions or (profile and "web" in profile.promises)]
+    if profile is None or not (subjects := [*profile.stores, *sites]):
         return checked
     if why := "it is asleep" if checked.asleep else observer if isinstance(observer, str) else "":
         return replace(checked, tried=[f"Not tried, so nothing is known of passwords, ports and pages: {why}."])
@@ -79,7 +85,7 @@ def _try(suite: Suite, deadline: Deadline, subject: str) -> tuple[Sequence[str],
     system = world.installation = GenericSystem(world)
     try:
         if subject in suite.profile.web:
-            return list(_pages(system)), f"{system.profile.site.url}{system.profile.site.page} answers"
+            return _try_site(system)
         store = store_of(system, suite.profile.stores[subject].noun)
         if wrong := store.try_out():
             return wrong, ""
@@ -90,6 +96,29 @@ def _try(suite: Suite, deadline: Deadline, subject: str) -> tuple[Sequence[str],
     if risks and not suite.profile.allow.data_loss:
         told += f"; no run will stop it without `allow.data_loss`, since {'; '.join(risks)}"
     return [], told
+
+
+def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:
+    """Its page, the secrets of its actions, and the sign-in of its journey if that creates nothing."""
+    site = system.profile.site
+    if "web" in system.profile.promises and (wrong := list(_pages(system))):
+        return wrong, ""
+    told = [f"{site.url}{site.page} answers"] if "web" in system.profile.promises else []
+    places = placeholders([one.model_dump() for one in site.actions.values()])
+    if secrets := script.secrets_of([f"{{{one}}}" for one in places if "{" not in one], system.secret):
+        told.append(f"{', '.join(secrets)} can be read")
+    customer = Customer(system, site.actions)
+    made = customer.script()
+    for sentence in site.journey.first if site.journey else ():
+        made.add(script.said_in(site.actions, sentence), [("customer", customer.name)])
+    if steps := list(
+        takewhile(lambda step: not step["writes"] and (step["signs_in"] or step["method"] == "GET"), made.steps)
+    ):
+        refuse_if_blocked(system, [visitors.open_page(system.website, site)])
+        if (done := customer.perform(steps)).step >= 0:
+            return ["\n    ".join(["its journey cannot begin", *wrong_answer(done, steps).splitlines()])], ""
+        told.append(f"a customer {' and '.join(step['sentence'] for step in steps)}")
+    return [], "; ".join(told) or "its actions were not tried"
 
 
 def _pages(system: GenericSystem) -> Iterator[str]:

@@ -14,7 +14,8 @@ from behave.matchers import ParseMatcher
 
 from holdfast.base.paths import shipped_dir
 from holdfast.runner.grammar import successor
-from holdfast.runner.vocabulary import all_victims, closed_lists
+from holdfast.runner.vocabulary import all_victims, closed_lists, registered
+from holdfast.web.journeys import doing
 
 _ORDER = ("given", "when", "then")
 _TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
@@ -65,6 +66,7 @@ def _where(step: Any) -> str:
 def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
     """Gives a paragraph for each parameter type: its words, or the docstring of an open type."""
     lists: dict[str, Iterable[str]] = {**closed_lists(system)}
+    lists["Action"] = doing.names(registered().profiles) or ["(the profile names no `actions` of a website)"]
     lists["Victim"] = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims(system)]
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import copy
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -17,9 +17,12 @@ from behave.model import Tag
 
 from holdfast.base.paths import PROFILE_FILE, is_own
 from holdfast.profiles import GENERAL, Profile
+from holdfast.profiles.subject import USING
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import OUTSIDE, system_of
 from holdfast.runner.agreed_limits import apply_limits
+
+_OF_EACH_STORE = "needs.web.uses"  # the tag of a feature that runs for each store of its website
 
 # behave's tags are strings with a line number, which `copy` cannot make anew; like all strings they never change.
 Tag.__deepcopy__ = lambda tag, _: tag
@@ -53,9 +56,20 @@ def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) 
     found: list[Any] = []
     for feature in features:
         subjects = subjects_of(str(feature.filename), profiles)
+        if _OF_EACH_STORE in feature.tags:
+            subjects = [one for subject in subjects for one in _with_each_store(subject, profiles)]
         found += [_made_for(feature, subject, profiles) for subject in subjects]
     places = [*profiles, ""]
     return sorted(found, key=lambda feature: places.index(subject_of(feature).profile))
+
+
+def _with_each_store(subject: Subject, profiles: Mapping[str, Profile]) -> list[Subject]:
+    """A website once with each store that it uses; any other subject as it is."""
+    site = profiles[subject.profile].web.get(subject.entry) if subject.entry else None
+    pairs = [subject.entry + USING + store for store in dict.fromkeys(site.uses)] if site else []
+    return [replace(subject, entry=one, title=subject.title.replace(subject.entry, one, 1)) for one in pairs] or [
+        subject
+    ]
 
 
 def runs_for(file: str | Path, profile: Profile) -> bool:

@@ -68,6 +68,7 @@ _PLATFORM_NEEDS = {
     "needs.database.failover": "a database that fails over by itself",
     "needs.database.switchover": "a database whose primary can be asked to hand over",
     "needs.web.write": "a website of which the profile says how customers have something confirmed",
+    "needs.web.uses": "a website of which the profile names the stores that it depends on",
     "needs.web.https_address": "a website whose url begins with https://",
     "needs.cluster_for_itself": "no other tenant on the cluster",
 }

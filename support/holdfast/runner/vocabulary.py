@@ -18,7 +18,7 @@ from behave.step_registry import registry, setup_step_decorators
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.calls import call_counts, proxy_faults
-from holdfast.checks import inspections, network_policies, nodes, served
+from holdfast.checks import dependencies, inspections, network_policies, nodes, served
 from holdfast.checks.completeness import WEBSITE, WHOLE_SYSTEM
 from holdfast.checks.victims import general
 from holdfast.clients import jwt
@@ -30,9 +30,9 @@ from holdfast.quota import quota
 from holdfast.report.labels import system_of
 from holdfast.scenario import incident, refusals
 from holdfast.scenario.victim import Victim, merged
-from holdfast.stores import failover
 from holdfast.stores import words as store_words
 from holdfast.web import visitors
+from holdfast.web.journeys import doing
 from holdfast.workloads import rollout
 
 
@@ -70,6 +70,12 @@ def _count(text: str) -> int:
 def _percent(text: str) -> Decimal:
     """Such as 95 % or 8.25 %."""
     return Decimal(text.removesuffix(" %"))
+
+
+@parse.with_pattern(doing.WHO)  # type: ignore[untyped-decorator]
+def _who(text: str) -> str:
+    """Such as a customer, the customer, another customer, the other customer, the editor, or Alice."""
+    return text
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +152,7 @@ def _of_all(scope: Scope) -> Words:
         "Targets": network_policies.TARGETS,
         "Load": nodes.LOADS,
         **_of_victims(_general_victims(scope)),
-        "Moment": list(failover.MOMENTS),
+        "Moment": list(dependencies.MOMENTS),
         "Times": call_counts.TIMES,
         "Reason": list(refusals.OF_THE_PLATFORM),
         "Credentials": list(jwt.FORGERIES),
@@ -256,7 +262,8 @@ def register(scope: Scope | None = None) -> None:
         behave.register_type(**{kind: _one_of(own.pop(""), own)})
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
-    behave.register_type(Duration=_duration, Count=_count, Percent=_percent)
+    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Who=_who)
+    behave.register_type(Action=parse.with_pattern(doing.pattern(scope.profiles))(lambda text: text))
 
 
 def register_meanwhile() -> None:
@@ -289,7 +296,8 @@ def _step_files(scope: Scope) -> dict[Path, list[str]]:
         for one in system.steps:
             for file in [Path(one)] if Path(one).is_absolute() else sorted(folder.glob(str(one))):
                 found.setdefault(file.resolve(), []).append(system.name)
-    return found
+    # Last, or behave would refuse a shipped sentence that an action of a profile happens to match.
+    return dict(sorted(found.items(), key=lambda one: one[0].name == "journey_steps.py"))
 
 
 def kind_step_files(key: str) -> list[Path]:

@@ -230,10 +230,12 @@ class Installation:
         raise Unknown(f"the profile has {asked}; it has {names}")
 
     def store(self, noun: str) -> Store:
-        """The "database" or the "cache": the only such store, or the one of that name. Raises Unknown otherwise."""
+        """The "database" or the "cache": the only one, or that the website uses, or of that name. Else Unknown."""
         names = list(self.profile.section(noun))
         if not names:
             raise Unknown(f"the profile names no {noun}")
+        used = [name for name in names if self.profile.web and name in self.profile.site.uses]
+        names = used if len(used) == 1 else names
         if len(names) > 1 and noun not in names:
             raise Unknown(f'the profile has several of them and none is called "{noun}": {", ".join(names)}')
         return cast("Store", self.the(Workload, noun if noun in names else names[0]))

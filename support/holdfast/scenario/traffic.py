@@ -81,6 +81,10 @@ class Traffic:
         """The system's own writes as it lists them; None when it lists nothing."""
         return None
 
+    def to_be_listed(self) -> list[Attempt]:
+        """The attempts that `listed` is compared with."""
+        return self.attempts(self.writers[0])
+
     def request(self) -> tuple[str, Mapping[str, str]]:
         """Address and headers of a page that costs its workload something. Raises Unknown when there is none."""
         raise Unknown("these customers ask for no page")

@@ -226,6 +226,8 @@ def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Jud
 
 def judge_after_leader(incident: Incident, limit: float) -> Judged:
     """Whether writes held again `limit` s after the first direct write that holds, so after the primary was back."""
+    if not incident.traffic.writes_directly:
+        raise Unknown('these customers cannot tell when the database is back: say "after the failure has ended"')
     incident.settle(limit)
     direct = incident.measure(DIRECT).bounds.worst
     if direct is None or not direct.recovered:

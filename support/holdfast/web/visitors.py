@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 from urllib.parse import urljoin, urlsplit
@@ -10,22 +10,19 @@ from urllib.parse import urljoin, urlsplit
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer, Way
-from holdfast.observer.ledger import StoredRow
-from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec
+from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.profiles.model import Web
 from holdfast.scenario.installation import InClusterClient
-from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic, new_ledger
+from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
 from holdfast.web.ingress import unasked_paths, unserved_host
+from holdfast.web.journeys import repeated
 from holdfast.web.observer_blocked import refuse_if_blocked
-from holdfast.web.read_back import Written, try_out
 
 if TYPE_CHECKING:  # avoids an import cycle
     from holdfast.web.generic_system import GenericSystem
 
-LOOKS, WRITES = "looks", "writes"
-_TITLES = {LOOKS: "looks at pages", WRITES: "writes"}
+LOOKS = "looks"
 _MOST_LOOKS = 300.0  # per second: each has a new connection, whose port is taken for a minute, and there are 28,000
-_MOST_WRITES = 100.0  # per second: each is read back and removed one by one
 _IN_EFFECT = 100  # requests during a fault that a verdict needs
 _ENTRANCE_RATE = 10.0  # requests per second at each ingress address
 # Seconds that a slow request takes to send. At the usual rate about 25 are in flight, so every pod has one when it
@@ -41,11 +38,6 @@ class Visitors(Traffic):
     """Traffic that is defined by the profile alone."""
 
     system: GenericSystem | None = None
-    kept: Written | None = None
-
-    def listed(self) -> Iterable[StoredRow] | None:
-        """The acknowledged writes, as the website shows them."""
-        return list(self.kept.rows(self.attempts(self.leading))) if self.kept else None
 
     def request(self) -> tuple[str, Mapping[str, str]]:
         """See Traffic: the profile's page."""
@@ -119,7 +111,9 @@ def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpPro
 def _look(system: GenericSystem, rate: float, sending_s: float = 0.0) -> Visitors:
     page = replace(_page_probe(system, LOOKS, rate), sending_s=sending_s)
     others = _other_backends(system, page)
-    made = _start(system, page, beside=list(others.values()))
+    run = system.observer.start(ProbePlan([page, *others.values()], LONGEST_S, yields=True))
+    made = Visitors(run, "", LOOKS, beside=[one.name for one in others.values()], system=system, dense=True)
+    made.titles, made.most, made.needed_in_effect = {LOOKS: "looks at pages"}, _MOST_LOOKS, _IN_EFFECT
     if others:
         made.groups = {LOOKS: system.profile.site.page, **{one.name: part for part, one in others.items()}}
         made.titles = {**made.titles, **{one.name: f"requests to the {part}" for part, one in others.items()}}
@@ -130,47 +124,34 @@ def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
     return _look(system, rate, _SLOW_LINE_S)
 
 
-def _write(system: GenericSystem, rate: float) -> Visitors:
-    """Raises Unknown when the profile has no `write` template, or a write cannot be read back."""
-    template = system.profile.site.write
-    if template is None:
-        raise Unknown("the profile has no template for write requests (key `write` of the website)")
-    refuse_if_blocked(system, [open_page(system.website, system.profile.site)])
-    kept = try_out(system.website, template, new_ledger(system))
-    visitors = _start(system, kept.probe(WRITES, rate), kept)
-    if template.remove:
-        system.clean_up("remove what customers have written", lambda: kept.remove(visitors.attempts(WRITES)))
-    return visitors
+def _use(system: GenericSystem, rate: float) -> Traffic:
+    """The profile's journey; pages where it has none."""
+    site = system.profile.site
+    if not (usual := site.usual):
+        return _look(system, rate)
+    refuse_if_blocked(system, [open_page(system.website, site)])
+    return repeated.start_usual(system, *usual, rate)
 
 
-def _start(
-    system: GenericSystem, probe: ProbeSpec, kept: Written | None = None, beside: Sequence[ProbeSpec] = ()
-) -> Visitors:
-    run, ledger = (
-        system.observer.start(ProbePlan([probe, *beside], LONGEST_S, yields=True)),
-        kept.ledger if kept else "",
-    )
-    made = Visitors(
-        run, ledger, probe.name, beside=[one.name for one in beside], titles=_TITLES, system=system, kept=kept
-    )
-    return (
-        replace(made, most=_MOST_WRITES)
-        if kept
-        else replace(made, most=_MOST_LOOKS, dense=True, needed_in_effect=_IN_EFFECT)
-    )
+def _write(system: GenericSystem, rate: float) -> Traffic:
+    """Raises Unknown when the profile has no journey with a write, or that cannot be read back."""
+    if not system.profile.site.has_write:
+        raise Unknown("the website has no `write`, and no `journey` with an action that is `confirmed_by` another")
+    return _use(system, rate)
 
 
 # Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in
 # which several requests must arrive; background traffic beside a load peak must stay light.
-DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Visitors], float]] = {
+DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Traffic], float]] = {
     "looking at pages": (_look, 50.0),
     "looking at pages over slow connections": (_look_slowly, 50.0),
     "looking at pages as usual": (_look, 10.0),
-    "writing": (_write, 10.0),
+    "writing": (_write, repeated.RATE),
+    "using the website": (_use, repeated.RATE),
 }
 
 
-def come(system: GenericSystem, doing: str) -> Visitors:
+def come(system: GenericSystem, doing: str) -> Traffic:
     """Starts this kind of continuous traffic."""
     begin, rate = DOING[doing]
     return begin(system, system.pace(rate))

@@ -15,6 +15,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Protocol
 
+from .browser import TOO_MANY
+from .journeys import Customer
 from .ledger_ids import Note, note
 from .names import RecentNames
 from .result import Result
@@ -181,6 +183,27 @@ class WriteProbe(_Base):
         return Result("fail" if refused else "info", _short(reply, asked), reply.status, instance=instance)
 
 
+class JourneyProbe(_Base):
+    """A customer's actions, each time from the same session. Its facts have the outcome of each write that was sent."""
+
+    def __init__(self, spec: Mapping[str, Any]) -> None:
+        super().__init__(spec, 12.0)  # as a write
+        self._customer, self._steps = Customer(spec), spec["steps"]
+
+    async def attempt(self, seq: int) -> Result:
+        done = await self._customer.perform(self._steps, self.within, seq=f"{seq:06d}", patient=False)
+        facts = {number: json.dumps(write) for number, write in done.writes.items()}
+        if done.step < 0:
+            return Result("ok", instance=done.instance, facts=facts)
+        if done.signed_out:  # this one has failed; the next ones get a new session
+            self._customer.sign_in_again(self.within)
+        wrote = any(write["outcome"] != "fail" for write in done.writes.values())
+        told = f"{self._steps[done.step]['sentence']}: {done.came or f'no value for {done.no_value}'}"
+        told = told.replace(done.values["id"], "...") if "id" in done.values else told  # so that equal ones are counted
+        status = 0 if wrote and done.status == TOO_MANY else done.status  # its write must stay in the journal
+        return Result("info" if wrote else "fail", told, status, instance=done.instance, facts=facts)
+
+
 class LedgerProbe(_Base):
     """The base of a store's writer: each attempt stores `note(seq)`, by which the ledger finds it again."""
 
@@ -199,7 +222,11 @@ class LedgerProbe(_Base):
         return {"checksum": self.note(seq).checksum}
 
 
-_KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {"http": HttpProbe, "write": WriteProbe}
+_KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {
+    "http": HttpProbe,
+    "write": WriteProbe,
+    "journey": JourneyProbe,
+}
 
 
 def probe_from(spec: Mapping[str, Any]) -> Probe:

@@ -1,4 +1,4 @@
-"""One-off queries with a timeout: HTTP, gRPC, SQL, Redis, TCP, UDP, TLS and DNS."""
+"""One-off queries with a timeout: HTTP, a customer's actions, gRPC, SQL, Redis, TCP, UDP, TLS and DNS."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 
 import psycopg
 
-from . import certificates, decoy, grpc
+from . import certificates, decoy, grpc, journeys
 from .resp import Login, Redis, Refused
 from .runs import now
 from .sql import Account, Connection, Late
@@ -162,6 +162,8 @@ def _state(error: Exception) -> str:
 
 _KINDS: dict[str, Callable[[Mapping[str, Any], float], Awaitable[Answer]]] = {
     "http": _http,
+    "actions": journeys.once,
+    "actions_for_each": journeys.for_each,
     "grpc": _grpc,
     "certificates": certificates.shown,
     "several": _several,

@@ -128,7 +128,9 @@ async def read_head(reader: asyncio.StreamReader) -> tuple[str, dict[str, str]]:
         name, colon, value = line.partition(":")
         if not colon:
             raise BadHttp(f"a header without a colon: {line[:80]}")
-        headers[name.strip().lower()] = value.strip()
+        name = name.strip().lower()
+        earlier = f"{headers[name]}\n" if name == "set-cookie" and name in headers else ""  # a line for each cookie
+        headers[name] = earlier + value.strip()
     return first, headers
 
 

@@ -7,7 +7,7 @@ import contextlib
 import json
 import os
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -29,6 +29,7 @@ from holdfast.kube import ApiError
 from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
+from holdfast.profiles.actions import placeholders
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
 from holdfast.runner.equipment import IMAGE_VARIABLE, source_of_pods
@@ -160,6 +161,7 @@ class _Run:
         )
         return {
             **{name: value for one in self.profiles.values() for name, value in one.variables.items()},
+            **{name: os.environ[name] for name in _named_by_actions(self.profiles.values()) if name in os.environ},
             "HOME": HOME,
             "TMPDIR": HOME,
             "PYTHONPATH": f"{HOME}/{archives.PACKAGES}",
@@ -220,3 +222,11 @@ class _Run:
 
         with self.steps.step("waiting until nothing is broken", usually_s=45), contextlib.suppress(Broken, Unknown):
             eventually(left, equal_to(0), _REPAIRED_S, "Repaired", lasting=_EVERY_S, retrying=(ApiError,))
+
+
+def _named_by_actions(profiles: Iterable[Profile]) -> list[str]:
+    """The variables that actions take secrets from."""
+    actions = [
+        one.model_dump() for profile in profiles for site in profile.web.values() for one in site.actions.values()
+    ]
+    return [name.removeprefix("env:") for name in placeholders(actions) if name.startswith("env:")]

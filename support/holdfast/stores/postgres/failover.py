@@ -56,6 +56,9 @@ class PostgresFailover(Failover):
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
         """A switchover must also happen only once, and the manager must have recorded the change."""
+        if not self.traffic.writes_directly:  # no confirmation names a member
+            Failover.demand_promotion(self, limit, reason)
+            return
         within = self.promotion_time(limit)
         self.world.eventually(partial(leadership.read_change, self), leadership.is_led_by_another(), within, reason)
 
@@ -74,11 +77,15 @@ class PostgresFailover(Failover):
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
         """New connections to the primary must be served in time, too: an application may hide that they are not."""
+        if not self.traffic.writes_directly:
+            return Failover.decide(self, seen, limit)
         verdict, direct = seen.judge(limit), self.measure(DIRECT)
         return direct.judge(limit, _DIRECT_NEEDED) if verdict.kept and direct.bounds.lower > limit else verdict
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """The settings, an application that clings to its former primary, or a database that did not come back."""
+        if not self.traffic.writes_directly:
+            return Failover.explain(self, seen, limit)
         found, served, direct = self.blame(limit), seen.bounds, self.measure(DIRECT).bounds
         if self.bar.title == budgets.LOST_REPLICA:
             found.append("writes wait for a replica that is gone")
@@ -101,6 +108,8 @@ class PostgresFailover(Failover):
     def figures(self, limit: float) -> Sequence[Figure]:
         """The primary before and after, and the settings."""
         del limit
+        if not self.traffic.writes_directly:
+            return [("led before", f"{self.leader.name} on timeline {self.before.timeline}"), *self.settings.lines()]
         direct, (leader, timeline) = self.measure(DIRECT).bounds, self.led_after()
         return [
             ("direct writes interrupted", f"{direct.lower:.2f} to {direct.upper:.2f} s"),

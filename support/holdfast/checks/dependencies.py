@@ -1,0 +1,105 @@
+"""A website while a database or cache that it uses crashes: when that is back, and what the website did meanwhile."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from holdfast.base.errors import Skipped
+from holdfast.base.expect import expect
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.checks import served
+from holdfast.observer.downtime import Moment, downtime
+from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, unexplained_restarts
+from holdfast.scenario.incident import Incident, Judged
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.stores import failover, failures
+from holdfast.stores.store import store_of
+from holdfast.web.visitors import Visitors
+
+_SHOW_IT_WORKS = 10  # writes to the store before the crash
+
+
+@dataclass(frozen=True, slots=True)
+class Dependency:
+    """The store that has crashed, and holdfast's own writer to it, which tells when it is back."""
+
+    noun: str
+    writer: Traffic
+
+
+def crash(world: World) -> None:
+    """The primary of the one store that the scenario's website uses is killed."""
+    system = world.installation
+    if len(system.profile.site.uses) != 1:
+        raise Unknown("this step is for a website that `uses` one store: say `the leading database crashes`")
+    noun = system.profile.stores[system.profile.site.uses[0]].noun
+    injector(world)  # nothing is written where nothing may be broken
+    writer = store_of(system, noun).write()
+    world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
+    writer.run.wait_confirmed(_SHOW_IT_WORKS, writer.leading, world.suite.limits.warm_up)
+    world.things.put(Dependency(noun, writer))
+    world.incident = failures.lose_leader(world, noun, "killed")
+
+
+def _stop(writer: Traffic) -> None:
+    writer.stop_all()
+
+
+def judge_after_return(world: World, limit: float) -> Judged:
+    """Whether customers were served again for good `limit` seconds after the store took writes again."""
+    incident, crashed = world.incident, world.things.get(Dependency)
+    back = _back(incident, crashed)
+    when = f"{back.after - incident.fault:.1f} to {back.before - incident.fault:.1f} s after the crash"
+    judged = incident.judge(limit, back, figures=[(f"{crashed.noun} back", when)])
+    if judged.verdict.kind != "broken":
+        return judged
+    stays = f"the website stays broken although its {crashed.noun} is back"
+    return replace(judged, causes=[*(_restarts(world) or [stays]), *judged.causes])
+
+
+def _back(incident: Incident, crashed: Dependency) -> Moment:
+    """On the clock of the website's traffic. Raises Broken when the store does not come back."""
+    writer = replace(crashed.writer, needed=_SHOW_IT_WORKS, most=0.0)
+    shift = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
+    writer.settle(incident.in_effect - shift, FULL_STRENGTH_S)
+    writer.run.read()
+    attempts = [
+        one.moved(shift) for one in writer.run.journal.attempts(writer.leading) if one.start < writer.settled_until
+    ]
+    seen = downtime(attempts, incident.fault)
+    if not seen.recovered:
+        raise Broken(f"The {crashed.noun} did not come back by itself.\nSeen:      no write confirmed for {seen}")
+    last = max(seen.outages, key=lambda one: one.back, default=None)
+    return Moment(min(last.last_failed, last.back), last.back) if last else Moment(incident.fault, incident.in_effect)
+
+
+def _restarts(world: World) -> list[str]:
+    """The restarts of the website's pods, after their cause where a crashed store is that."""
+    lives = [served.lives(world.incident, part) for part in world.installation.serving]
+    if not any(one.number for one in lives):
+        raise Unknown("no instance was there before the fault")
+    if not (changed := [text for one in lives for text in one.changed]):
+        return []
+    crashed = world.things.find(Dependency)
+    cause = [f"instances were restarted because the {crashed.noun} was away"] if crashed else []
+    return [*cause, *(unexplained_restarts(world) or [f"{name} was restarted or replaced" for name in changed])]
+
+
+def demand_no_restart(world: World) -> None:
+    """Raises Broken when a pod of the website has restarted since the fault; Skipped when nothing could be shown."""
+    incident = world.incident
+    incident.settle()
+    none: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
+    expect(_restarts(world), none, "An instance of the website did not keep running")
+    traffic, crashed = incident.traffic, world.things.find(Dependency)
+    if not crashed or any(not one.ok for one in traffic.attempts(traffic.leading) if one.end >= incident.fault):
+        return
+    if isinstance(traffic, Visitors):
+        raise Skipped(f"its page was served without the {crashed.noun}: name a `journey` or a `page` that needs it")
+    world.remarks.append(f"No journey failed while the {crashed.noun} was away.")
+
+
+# The moment from which recovery time counts, by the features' wording.
+MOMENTS = {**failover.MOMENTS, "after it is back": judge_after_return}

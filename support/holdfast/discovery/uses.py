@@ -1,0 +1,69 @@
+"""Proposes `uses`: the stores that a website's pods name in their settings, directly or through other workloads."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cache
+
+from holdfast.discovery.sources import Sources
+from holdfast.discovery.workload import Found, Workload
+
+# A name where a host stands: alone, in a list, in a URL or after host=; not a URL's scheme or user.
+_HOST = re.compile(r"(?<![\w./-])(?://)?([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)")
+_NO_HOST = re.compile(r"(USER(NAME)?|(?<!HOST)NAME|DB|DATABASE|ENGINE|TYPE|DRIVER|BACKEND|CLIENT|PASSWORD|PREFIX)$")
+_WHY = "their Services or Secrets are named in the settings of its pods; WB-111 crashes each"
+
+
+def with_uses(found: Sequence[Found], stores: Sequence[Found], everything: Sequence[Workload]) -> list[Found]:
+    """The same entries, websites with the stores that they seem to depend on."""
+    behind: dict[str, list[Workload]] = {}
+    for one in everything:
+        for service in one.services:
+            behind.setdefault(service["metadata"]["name"], []).append(one)
+    signs = {sign: store.name for store in stores for sign in _signs(store)}
+    covers, named = {one.name: one.covers for one in found}, cache(_named_by)
+
+    def used(site: Found) -> list[str]:
+        due = [part for name in site.entry["workloads"] for one in covers.get(name, ()) for part in one.parts]
+        seen, names = set(due), set[str]()
+        for one in due:  # grows
+            names |= {signs[word] for word in named(one) & signs.keys()}
+            called = {other for word in named(one) - signs.keys() for other in behind.get(word, ())} - seen
+            seen |= called
+            due += called
+        return sorted(names)
+
+    def told(one: Found) -> Found:
+        uses = used(one) if one.section == "web" and signs else []
+        return replace(one, entry={**one.entry, "uses": uses}, comments={**one.comments, "uses": _WHY}) if uses else one
+
+    return list(map(told, found))
+
+
+def _signs(store: Found) -> Iterator[str]:
+    """Its Services, and as "secret <name>" the Secrets that its pods or its entry name."""
+    for part in (part for one in store.covers for part in one.parts):
+        yield from (service["metadata"]["name"] for service in part.services)
+    for value in store.entry.values():
+        place = value.get("secret") if isinstance(value, Mapping) else value
+        if isinstance(place, str) and re.fullmatch(r"[a-z0-9.-]+/[\w.-]+", place):
+            yield f"secret {place.partition('/')[0]}"
+
+
+def _named_by(one: Workload) -> set[str]:
+    """Hosts of its own namespace, and Secrets."""
+    found = set[str]()
+    for container in one.containers:
+        sources = Sources(one.around, one.template, container)
+        values = [value for name, value in sources.settings.items() if not _NO_HOST.search(name.upper())]
+        for name, domain in _HOST.findall("\n".join([*values, sources.command, sources.files()])):
+            if not domain or f"{domain}.".startswith(f".{one.around.name}."):
+                found.add(name)
+            else:  # a pod of a headless Service
+                found.update(domain.split(".")[1:2])
+        references = [its.get("valueFrom", {}).get("secretKeyRef") for its in container.get("env", [])]
+        references += [its.get("secretRef") for its in container.get("envFrom", [])]
+        found |= {f"secret {reference['name']}" for reference in references if reference}
+    return found

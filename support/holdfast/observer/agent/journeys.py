@@ -1,0 +1,208 @@
+"""Performs a customer's actions: once, for many records side by side, or as one attempt of a probe.
+
+A session is a customer's `values`, `cookies` and lasting `headers`. A step is one request, as the suite compiles it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+import html
+import json
+import time
+import uuid
+from collections import ChainMap
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, field
+from typing import Any
+from urllib.parse import quote, quote_plus
+
+from . import templates
+from .browser import TOO_MANY, Browser, Wrong
+from .expectations import MOVED, Answer, differences, kept
+from .web import Reply
+
+Step = Mapping[str, Any]
+Session = Mapping[str, Any]
+
+SEQ = "######"  # stands for the attempt in a step's `id`
+_SHOWN = 300  # characters of an answer
+_FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 1.0
+_SIGN_IN_AGAIN_S = 2.0  # at most so often: hashing a password is expensive
+_SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settings such as lang=en
+
+
+@dataclass(slots=True)
+class Done:
+    """How far a customer has come. `values` has only what was given or kept this time."""
+
+    values: dict[str, Any]
+    cookies: dict[str, dict[str, str]]
+    headers: dict[str, str]
+    step: int = -1  # the one that failed; -1: none
+    expected: str = ""
+    came: str = ""
+    status: int = 0  # of the last answer
+    instance: str = ""
+    no_value: str = ""  # the placeholder for which there was none
+    signed_out: bool = False
+    count: int = 0  # how often the last answer has the id
+    # By the number of a write that was sent: its outcome, and what is needed to find it again.
+    writes: dict[str, dict[str, Any]] = field(default_factory=dict)
+
+
+class Customer:
+    """`told` has `site`, `secrets`, the `session` to begin with, and the steps that `sign_in` again."""
+
+    def __init__(self, told: Mapping[str, Any]) -> None:
+        self._site, self._secrets, self._sign_in = told["site"], told["secrets"], told.get("sign_in", ())
+        self._session: Session = told["session"]
+        self._signing: asyncio.Task[Done] | None = None
+        self._signed = float("-inf")
+
+    async def perform(
+        self,
+        steps: Sequence[Step],
+        within: float,
+        own: Session | None = None,
+        *,
+        seq: str = "",
+        patient: bool = True,
+        cache: dict[str, asyncio.Task[Reply]] | None = None,
+    ) -> Done:
+        """Until a step fails. `own` replaces parts of the session. Unless `patient`, a 429 before any write ends it."""
+        session = copy.deepcopy({**self._session, **(own or {})})
+        done = Done({}, session["cookies"], session["headers"])
+        values = ChainMap(done.values, session["values"], self._session["values"], self._secrets)
+        browser = Browser(self._site, done.cookies, done.headers, time.monotonic() + within, cache=cache)
+        sent, mine = set[int](), any(step["signs_in"] for step in steps)
+        for number, step in enumerate(steps):
+            browser.wrote, browser.patient = False, (patient or bool(sent)) and TOO_MANY not in step["expect"]["status"]
+            try:
+                _give(step, values, seq)
+                _note(done, await _until_right(browser, step, values), values)
+            except templates.NoValue as lacking:
+                done.step, done.no_value = number, str(lacking)
+            except Wrong as wrong:
+                done.step, hidden = number, self._hidden(done)
+                done.expected, done.came = _masked(wrong.expected, hidden), _masked(wrong.came, hidden)
+                _note(done, wrong.answer, values)
+                for name in step["keep"]:  # an earlier one would name another record, which must not be removed
+                    done.values.pop(name, None)
+            sent.update(step["writes"] if browser.wrote else ())
+            for write in step["writes"]:
+                confirmed = done.step < 0 and write in step["confirms"]
+                if write in sent or confirmed or (done.step >= 0 and 400 <= done.status < 500):
+                    needed = {"values": done.values} | (
+                        {"cookies": done.cookies, "headers": done.headers} if mine else {}
+                    )
+                    outcome = "ok" if confirmed else "info" if write in sent else "fail"
+                    done.writes[str(write)] = {"outcome": outcome, "session": copy.deepcopy(needed)}
+            if done.step >= 0:
+                break
+        return done
+
+    def sign_in_again(self, within: float) -> asyncio.Task[Done] | None:
+        """Begins that, unless it has just been done; None for a customer who never signed in."""
+        idle = self._signing is None or (self._signing.done() and time.monotonic() > self._signed + _SIGN_IN_AGAIN_S)
+        if self._sign_in and idle:
+            self._signing = asyncio.create_task(self._sign_in_anew(within))
+        return self._signing
+
+    async def _sign_in_anew(self, within: float) -> Done:
+        done = await self.perform(self._sign_in, within, {"cookies": {}, "headers": {}})
+        self._signed = time.monotonic()
+        if done.step < 0:
+            tokens = {name: done.values[name] for step in self._sign_in for name in step["keep"]}
+            values = {**self._session["values"], **tokens}
+            self._session = {"values": values, "cookies": done.cookies, "headers": done.headers}
+        return done
+
+    def _hidden(self, done: Done) -> list[str]:
+        tokens = [one for jar in done.cookies.values() for one in jar.values()]
+        tokens += [word for one in done.headers.values() for word in one.split()]
+        return [*map(str.strip, self._secrets.values()), *(one for one in tokens if len(one) >= _SHORTEST_HIDDEN)]
+
+
+def _give(step: Step, values: ChainMap[str, Any], seq: str) -> None:
+    if step["id"]:
+        values["id"] = step["id"].replace(SEQ, seq)
+    if "id" in values.maps[0] or "id" in values.maps[1]:
+        values["uuid"] = str(uuid.UUID(bytes=uuid.uuid5(uuid.NAMESPACE_URL, values["id"]).bytes, version=4))
+    for name, template in step["values"]:
+        values[name] = templates.tree(template, values)
+
+
+async def _until_right(browser: Browser, step: Step, values: ChainMap[str, Any]) -> Answer:
+    begun, pause = time.monotonic(), _FIRST_PAUSE_S
+    while True:
+        try:
+            return await _once(browser, step, values)
+        except Wrong as wrong:
+            left = min(begun + step["wait_s"], browser.until - _LONGEST_PAUSE_S) - time.monotonic()
+            if left <= 0:
+                waited = f" within {step['wait_s']:g} s" if step["wait_s"] else ""
+                raise Wrong(wrong.expected + waited, wrong.came, wrong.answer) from None
+        await asyncio.sleep(min(pause, left))
+        pause = min(_LONGEST_PAUSE_S, 2 * pause)
+
+
+async def _once(browser: Browser, step: Step, values: ChainMap[str, Any]) -> Answer:
+    answer = await browser.ask(step, values)
+    for expected, came in differences(answer, step, values):
+        raise Wrong(expected, came, answer)
+    for name, where in step["keep"].items():
+        if (value := kept(answer, where, values, browser.jar(answer.url))) is None:
+            place = ", ".join(f"{kind} {one}" for kind, one in where.items() if one)
+            raise Wrong(f"a value for {name} ({place})", f"none; {answer}", answer)
+        values[name] = value
+    browser.headers.update({name.lower(): templates.text(one, values) for name, one in step["then_send"].items()})
+    return answer
+
+
+def _note(done: Done, answer: Answer | None, values: Mapping[str, Any]) -> None:
+    done.status, done.count = answer.status if answer else 0, 0
+    if answer:
+        done.instance = answer.reply.headers.get("x-served-by", "")
+        done.signed_out = done.step >= 0 and (answer.status in (401, 403, *MOVED) or answer.led_to_sign_in)
+        names = [values[one] for one in ("id", "uuid") if one in values and 200 <= answer.status < 300]
+        done.count = sum(map(answer.text.count, names))
+
+
+def _masked(text: str, hidden: Sequence[str]) -> str:
+    """Before it is cut short, or half of a secret would stay."""
+    for secret in sorted(filter(None, hidden), key=len, reverse=True):
+        for form in (secret, quote(secret, safe=""), quote_plus(secret), html.escape(secret), json.dumps(secret)[1:-1]):
+            text = text.replace(form, "[redacted]")
+    return text[:_SHOWN]
+
+
+async def once(question: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """The query `actions`: performs `steps`."""
+    return asdict(await Customer(question).perform(question["steps"], within, seq=question["seq"]))
+
+
+async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]:
+    """The query `actions_for_each`: performs `steps` in each of the `sessions`, `at_once` side by side.
+
+    A page is fetched once for all if they only `look`. A customer who was signed out signs in again.
+    """
+    customer, turn = Customer(question), asyncio.Semaphore(question["at_once"])
+    cache: dict[str, asyncio.Task[Reply]] | None = {} if question["look"] else None
+    end = time.monotonic() + within
+
+    async def one(own: Session) -> dict[str, Any] | None:
+        async with turn:
+            if end - time.monotonic() < question["each_s"]:
+                return None  # left for the next query
+            done = await customer.perform(question["steps"], question["each_s"], own, cache=cache)
+            whole = {**own, "values": {**question["session"]["values"], **own["values"]}}
+            mine = Customer({**question, "session": whole}) if "cookies" in own else customer
+            if done.signed_out and (signing := mine.sign_in_again(end - time.monotonic())):
+                if (signed := await signing).step >= 0:
+                    return {**asdict(signed), "step": 0, "status": 0, "came": f"no new sign-in: {signed.came}"}
+                values = {"values": own["values"]}
+                done = await mine.perform(question["steps"], min(question["each_s"], end - time.monotonic()), values)
+            return asdict(done)
+
+    return {"done": await asyncio.gather(*map(one, question["sessions"]))}

@@ -1,0 +1,41 @@
+"""Fills the placeholders of an action: {name}, {secret:<secret>/<key>} and {env:<VARIABLE>}."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Mapping
+from typing import Any
+
+_PLACEHOLDER = re.compile(r"\{(\{[A-Za-z_]\w*\})\}|\{((?:secret|env):[^{}]*|[A-Za-z_]\w*)\}", re.ASCII)
+
+
+class NoValue(Exception):
+    """A placeholder for which nothing has been kept or given; its name is the argument."""
+
+
+def as_text(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+
+
+def text(template: str, values: Mapping[str, Any], escape: Callable[[str], str] = str) -> str:
+    """Raises NoValue."""
+    return _PLACEHOLDER.sub(lambda one: one[1] or escape(as_text(_value(one[2], values))), template)
+
+
+def tree(template: Any, values: Mapping[str, Any]) -> Any:
+    """The same in JSON. A text that is one placeholder becomes that value, which may be a number."""
+    if isinstance(template, dict):
+        return {text(key, values): tree(one, values) for key, one in template.items()}
+    if isinstance(template, list):
+        return [tree(one, values) for one in template]
+    if not isinstance(template, str):
+        return template
+    whole = _PLACEHOLDER.fullmatch(template)
+    return _value(whole[2], values) if whole and whole[2] else text(template, values)
+
+
+def _value(name: str, values: Mapping[str, Any]) -> Any:
+    if name not in values:
+        raise NoValue(name)
+    return values[name]

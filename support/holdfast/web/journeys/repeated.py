@@ -1,0 +1,141 @@
+"""A journey as traffic: begun again and again by the observer, with a ledger of what its writes had confirmed."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any
+
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.observer.agent.journeys import SEQ
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.ledger import StoredRow
+from holdfast.observer.plan import JourneyProbe, ProbePlan
+from holdfast.profiles.actions import Action
+from holdfast.profiles.website import Journey
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
+from holdfast.web.journeys import script
+from holdfast.web.journeys.customer import Customer, wrong_answer
+from holdfast.web.journeys.once import perform
+from holdfast.web.journeys.records import SHOWN_S, Records, sessions_of
+from holdfast.web.journeys.script import Script
+
+WRITES = "writes"  # the name of the probe
+RATE = 10.0  # journeys per second
+_MOST_REQUESTS = 100.0  # per second: what they write is read back and removed one by one
+_ENTRANCE_RATE = 5.0  # journeys per second at each ingress address
+_WHO = [("customer", "customer")]
+_TRIED = "tried1"  # in the place of an attempt's number
+_TRAVEL_S, _LONGEST_S = 2.0, 25.0  # of one attempt: beside its timeouts; and at most, as the traffic ends within 30 s
+_STORED = "stored"  # in the place of a checksum: the reading action's expectations say whether a record is right
+
+
+@dataclass(slots=True)
+class Journeys(Traffic):
+    """Customers who do the same actions again and again."""
+
+    customer: Customer | None = None
+    probe: JourneyProbe | None = None
+    records: Mapping[int, Records] = field(default_factory=dict)  # by the number of the write, if it can be read
+
+    @property
+    def shown_s(self) -> float:
+        """Seconds until everything that was confirmed must be visible."""
+        return max([SHOWN_S, *(one.shown_s for one in self.records.values())])
+
+    def writes(self, number: int) -> list[tuple[Attempt, dict[str, Any]]]:
+        """Each attempt that has sent this write, as the ledger knows it, and what the agent has noted of it."""
+        found = []
+        for one in self.attempts(self.leading, *(name for run in self.others for name in run.journal.rates)):
+            if text := one.facts.get(str(number)):
+                write, client = json.loads(text), f"{one.probe}-{number + 1}" if number else one.probe
+                found.append((replace(one, probe=client, outcome=write["outcome"], checksum=_STORED, facts={}), write))
+        return found
+
+    def to_be_listed(self) -> list[Attempt]:
+        return [attempt for number in self.records for attempt, _ in self.writes(number)]
+
+    def listed(self) -> list[StoredRow] | None:
+        """The writes, as the website shows them."""
+        return [row for number in self.records for row in self._rows(number)] if self.records else None
+
+    def _rows(self, number: int) -> Iterator[StoredRow]:
+        writes = self.writes(number)
+        found = self.records[number].found([write["session"] for _, write in writes])
+        for (attempt, write), (times, right) in zip(writes, found, strict=True):
+            proof = _STORED if right or times > 1 or write["outcome"] != "ok" else "otherwise"
+            yield from [StoredRow(attempt.probe, attempt.seq, proof)] * times
+
+    def look_through(self, entrances: Mapping[str, str]) -> None:
+        assert self.customer is not None
+        assert self.probe is not None
+        journey, probes = self.probe.journey, []
+        for number, (name, address) in enumerate(entrances.items()):
+            site = journey["site"] | {"base": f"{journey['site']['base'].partition(':')[0]}://{address}"}
+            steps = [one | {"id": one["id"].replace(SEQ, f"{SEQ}e{number}")} for one in journey["steps"]]
+            own = {**journey, "site": site, "steps": steps}
+            probes.append(
+                JourneyProbe(f"{THROUGH}-{name}", min(self.probe.rate, _ENTRANCE_RATE), self.probe.within, own)
+            )
+        if probes:
+            self.others.append(self.customer.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
+
+
+def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
+    """Tries the journey once, then starts it. Raises Unknown when it fails, or a write of it cannot be read back."""
+    system, tried = customer.system, customer.perform(made.steps, _TRIED)
+    records = {number: Records(customer, made, write) for number, write in enumerate(made.writes)}
+    begun: list[Journeys] = []
+
+    def remove(number: int) -> None:
+        writes = [write for one in begun for _, write in one.writes(number)]
+        records[number].remove(sessions_of([*filter(None, [tried.writes.get(str(number))]), *writes]))
+
+    for number in (number for number, one in records.items() if one.write.undo):
+        system.clean_up(f'remove what "{made.writes[number].sentence}" has written', partial(remove, number))
+    if tried.step >= 0:
+        raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(tried, made.steps)}")
+    readable = {
+        key: one.calibrated(tried.writes[str(key)]["session"]) for key, one in records.items() if one.write.read
+    }
+    records |= readable
+    probe = JourneyProbe(WRITES, rate, _within(made.steps), customer.told(made.steps))
+    run = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True))
+    most = _MOST_REQUESTS / script.requests(made.steps)
+    begun.append(
+        Journeys(
+            run,
+            customer.shared.prefix,
+            WRITES,
+            titles={WRITES: title},
+            most=most,
+            customer=customer,
+            probe=probe,
+            records=readable,
+        )
+    )
+    return begun[0]
+
+
+def start_usual(system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float) -> Journeys:
+    """The journey of the profile. Raises Unknown as `start` does."""
+    customer = Customer(system, actions)
+    for sentence in journey.first:
+        try:
+            perform(customer, customer.script().add(script.said_in(actions, sentence), _WHO), f"a customer {sentence}")
+        except Broken as broken:
+            raise Unknown(f"the journey fails before any fault is injected. {broken}") from broken
+    made = customer.script(repeated=True)
+    for sentence in journey.again:
+        made.add(script.said_in(actions, sentence), _WHO)
+    return start(customer, made, " and ".join(journey.again), rate)
+
+
+def _within(steps: Sequence[script.Step]) -> float:
+    """One answer may take its whole timeout, not each of them."""
+    return min(
+        _LONGEST_S, float(max(one["timeout_s"] for one in steps) + sum(one["wait_s"] for one in steps)) + _TRAVEL_S
+    )

@@ -1,0 +1,163 @@
+"""Turns sentences into the steps that the observer's agent performs: one for each request."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+from urllib.parse import urlsplit
+
+from holdfast.base.waiting import Unknown
+from holdfast.profiles import sentences
+from holdfast.profiles.actions import PLACEHOLDER, VERBS, Action, placeholders
+from holdfast.profiles.sentences import Said
+from holdfast.report.redaction import REDACTOR
+
+Step = dict[str, Any]
+Given = Sequence[tuple[str, Any]]  # names and values, later ones winning; a value may speak of earlier ones
+
+_REQUESTS = {"submit": 2}  # of one step, without redirects
+
+
+@dataclass(slots=True)
+class Names:
+    """What {id} stands for. It is new for an action that creates something, unless it is still unused by that one."""
+
+    make: Callable[[], str]
+    current: str = ""
+    borrowed: bool = True  # whether it is the name of something that another customer or step has created
+    used: set[str] = field(default_factory=set)  # by these actions
+
+    def of(self, name: str, action: Action) -> str:
+        if not self.current or (action.creates and (self.borrowed or name in self.used)):
+            self.current, self.borrowed, self.used = self.make(), False, set()
+        self.used.add(name)
+        return self.current
+
+
+@dataclass(frozen=True, slots=True)
+class Write:
+    """An action that creates something, with the steps that find and remove it; either may be empty."""
+
+    sentence: str
+    read: Sequence[Step]
+    undo: Sequence[Step]
+
+
+@dataclass(slots=True)
+class Script:
+    """The steps of some sentences, and the writes among them."""
+
+    actions: Mapping[str, Action]
+    names: Names | None = None  # None: {id} stays what it is
+    steps: list[Step] = field(default_factory=list)
+    writes: list[Write] = field(default_factory=list)
+    sign_in: list[Step] = field(default_factory=list)  # of the last sentence that signs in
+
+    def add(self, said: Said, given: Given = (), outer: Sequence[int] = ()) -> Script:
+        """Appends an action. `given`: values from a table, or from the action of which it is a step."""
+        action, first, writes = self.actions[said.name], len(self.steps), list(outer)
+        values = [*action.values.items(), *given, *said.values.items()]
+        uses_id = action.creates or {"id", "uuid"} & set(placeholders([values, action.model_dump()]))
+        name = self.names.of(said.name, action) if self.names and uses_id else ""
+        if action.creates and self.names:
+            writes.append(len(self.writes))
+            self.writes.append(
+                Write(said.sentence, *(self._apart(one, values) for one in (action.confirmed_by, action.undone_by)))
+            )
+        for sentence in action.steps:
+            self.add(said_in(self.actions, sentence), values, writes)
+        if not action.steps:
+            self.steps.append(_step(said, action, values) | {"id": name, "writes": writes, "confirms": []})
+        self.steps[first]["id"] = self.steps[first]["id"] or name
+        self.steps[-1]["confirms"] += writes[len(outer) :]
+        if not outer and any(one["signs_in"] for one in self.steps[first:]):
+            self.sign_in = _signing_in(self.steps[first:])
+        return self
+
+    def _apart(self, sentence: str, given: Given) -> Sequence[Step]:
+        return Script(self.actions).add(said_in(self.actions, sentence), given).steps if sentence else []
+
+    @property
+    def all_steps(self) -> list[Step]:
+        return [*self.steps, *(step for one in self.writes for step in (*one.read, *one.undo))]
+
+
+def _signing_in(steps: Sequence[Step]) -> list[Step]:
+    """Those up to the last one that signs in, such as the page with its CSRF token; nothing is created again."""
+    last = max(number for number, one in enumerate(steps) if one["signs_in"])
+    return [one for one in steps[: last + 1] if not one["writes"]]
+
+
+def said_in(actions: Mapping[str, Action], sentence: str) -> Said:
+    """Raises Unknown for a sentence that names no action."""
+    if not (found := sentences.said(sentence, actions)):
+        raise Unknown(f'the profile has no action "{sentence}"{sentences.hint(sentence, actions)}')
+    return found
+
+
+def _step(said: Said, action: Action, values: Given) -> Step:
+    step = action.model_dump(exclude={*VERBS, "steps", "confirmed_by", "undone_by"})
+    method = action.method or ("POST" if action.submit else action.verb.upper())
+    step |= {"verb": action.verb, "method": method, "target": getattr(action, action.verb), "values": list(values)}
+    signs_in = action.signs_in or (not action.creates and any(":" in one for one in placeholders(values)))
+    return {**_with_places(step, dict(values)), "sentence": said.sentence, "signs_in": signs_in}
+
+
+def _with_places(part: Any, values: Mapping[str, Any]) -> Any:
+    """With {secret:passwords/{user}} spelt out."""
+    if isinstance(part, dict):
+        return {key: _with_places(one, values) for key, one in part.items()}
+    if isinstance(part, list | tuple):
+        return [_with_places(one, values) for one in part]
+    if not isinstance(part, str):
+        return part
+
+    def spelt(place: str) -> str:
+        return PLACEHOLDER.sub(lambda one: str(values.get(one[1], one[0])), place)
+
+    return PLACEHOLDER.sub(lambda one: f"{{{spelt(one[1])}}}" if ":" in (one[1] or "") else one[0], part)
+
+
+def needed(steps: Sequence[Step]) -> Iterator[str]:
+    """The values that these steps use before they give or keep them themselves."""
+    known = {"prefix", "customer"}
+    for step in steps:
+        known |= {"id", "uuid"} if step["id"] else set()
+        for name, value in step["values"]:
+            yield from (one for one in placeholders(value) if ":" not in one and one not in known)
+            known.add(name)
+        request = {key: one for key, one in step.items() if key not in ("values", "sentence", "then_send")}
+        yield from (one for one in placeholders(request) if ":" not in one and one not in known)
+        known |= step["keep"].keys()
+        yield from (one for one in placeholders(step["then_send"]) if ":" not in one and one not in known)
+
+
+def secrets_of(part: Any, read: Callable[[str], str]) -> dict[str, str]:
+    """Each secret that it names; `read` gets <secret>/<key>. Raises Unknown for one that is not there."""
+    found = {}
+    for place in dict.fromkeys(one for one in placeholders(part) if ":" in one):
+        kind, _, name = place.partition(":")
+        if "{" in name:
+            raise Unknown(f"{{{place}}} can only be filled in from the sentence, its table or `values`")
+        if kind == "env" and not os.environ.get(name):
+            raise Unknown(f"the variable {name} is not set\nRemedy:    Export it, or use {{secret:<secret>/<key>}}.")
+        found[place] = os.environ[name] if kind == "env" else read(name)
+    REDACTOR.register(*found.values())
+    return found
+
+
+def other_hosts(actions: Mapping[str, Action]) -> list[str]:
+    """Those that actions name in a whole URL."""
+    return [host for one in actions.values() if one.verb and (host := urlsplit(getattr(one, one.verb)).netloc)]
+
+
+def seconds(steps: Sequence[Step]) -> float:
+    """How long they may take."""
+    return float(sum(one["wait_s"] + one["timeout_s"] * requests([one]) for one in steps))
+
+
+def requests(steps: Sequence[Step]) -> int:
+    """How many they send, without redirects."""
+    return sum(_REQUESTS.get(one["verb"], 1) for one in steps)
