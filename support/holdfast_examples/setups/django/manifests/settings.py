@@ -1,0 +1,84 @@
+"""Django's admin site with its flat pages. Every wait for the database or the cache is bounded."""
+
+import os
+from typing import Any
+
+SECRET_KEY = os.environ["SECRET_KEY"]
+ALLOWED_HOSTS = ["*"]  # the kubelet asks by the pod's address
+ROOT_URLCONF = "urls"
+SITE_ID = 1
+STATIC_URL = "/static/"
+TIME_ZONE = "UTC"
+USE_I18N = False
+
+INSTALLED_APPS = [
+    f"django.contrib.{name}" for name in ("admin", "auth", "contenttypes", "flatpages", "messages", "sessions", "sites")
+]
+MIDDLEWARE = [
+    "django.contrib.sessions.middleware.SessionMiddleware",
+    "django.middleware.common.CommonMiddleware",
+    "django.middleware.csrf.CsrfViewMiddleware",
+    "django.contrib.auth.middleware.AuthenticationMiddleware",
+    "django.contrib.messages.middleware.MessageMiddleware",
+]
+_PAGES = {
+    "flatpages/default.html": "<!doctype html><title>{{ flatpage.title }}</title>{{ flatpage.content }}",
+    "healthz.txt": "ok",
+}
+_LOADERS = [("django.template.loaders.locmem.Loader", _PAGES), "django.template.loaders.app_directories.Loader"]
+TEMPLATES = [
+    {
+        "BACKEND": "django.template.backends.django.DjangoTemplates",
+        "OPTIONS": {
+            "loaders": [("django.template.loaders.cached.Loader", _LOADERS)],
+            "context_processors": [
+                "django.template.context_processors.request",
+                "django.contrib.auth.context_processors.auth",
+                "django.contrib.messages.context_processors.messages",
+            ],
+        },
+    }
+]
+
+# A short reconnect_timeout ends the pool's exponential back-off: the next request makes it try again.
+_POOL: dict[str, Any] = {"min_size": 2, "max_size": 8, "timeout": 2, "reconnect_timeout": 2}
+if os.environ.get("SABOTAGE") == "spent-pool":
+    from spent_pool import OPTIONS
+
+    _POOL |= OPTIONS
+DATABASES = {
+    "default": {
+        "ENGINE": "django.db.backends.postgresql",
+        "HOST": os.environ["POSTGRES_HOST"],
+        "NAME": "django",
+        "USER": "django",
+        "PASSWORD": os.environ["POSTGRES_PASSWORD"],
+        "CONN_HEALTH_CHECKS": True,
+        "OPTIONS": {
+            "pool": _POOL,
+            "target_session_attrs": "read-write",  # a former leader may be behind the Service for a moment
+            "connect_timeout": 2,
+            "tcp_user_timeout": 4000,
+            "keepalives_idle": 2,
+            "keepalives_interval": 1,
+            "options": "-c statement_timeout=8s",
+        },
+    }
+}
+CACHES = {
+    "default": {
+        "BACKEND": "django.core.cache.backends.redis.RedisCache",
+        "LOCATION": f"redis://{os.environ['REDIS_HOST']}:6379",
+        "OPTIONS": {"password": os.environ["REDIS_PASSWORD"], "socket_connect_timeout": 1, "socket_timeout": 1},
+    }
+}
+SESSION_ENGINE = "django.contrib.sessions.backends.cached_db"
+MESSAGE_STORAGE = "django.contrib.messages.storage.cookie.CookieStorage"  # unread ones do not pile up in the session
+
+LOGGING = {
+    "version": 1,
+    "disable_existing_loggers": False,
+    "handlers": {"console": {"class": "logging.StreamHandler"}},
+    # Django's own handler renders a report for the admins' mail at every error, also when there are none.
+    "loggers": {"django": {"handlers": ["console"], "level": "ERROR"}},
+}

@@ -1,0 +1,9 @@
+-- The link to its site is the last row of a new page. Django reads neither again before it confirms.
+CREATE FUNCTION lose_page() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    DELETE FROM django_flatpage_sites WHERE flatpage_id = NEW.flatpage_id;
+    DELETE FROM django_flatpage WHERE id = NEW.flatpage_id;
+    RETURN NULL;
+END $$;
+CREATE TRIGGER lose_page AFTER INSERT ON django_flatpage_sites
+    FOR EACH ROW WHEN (NEW.flatpage_id % 50 = 0) EXECUTE FUNCTION lose_page();

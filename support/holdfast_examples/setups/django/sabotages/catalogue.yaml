@@ -1,0 +1,37 @@
+# What breaks a promise of a website with a database. Same form as jewelry_shop/sabotages/catalogue.yaml.
+- id: WB-S-05
+  kind: live
+  change: "a trigger in Django's database deletes one of fifty new pages"
+  must_fail: [WB-107]
+  named_cause: "acknowledged writes are missing"
+  origin: general
+  spoils_data: true
+  steps:
+    - run:
+        in: Service/orders-db   # the leader
+        container: postgres
+        command: psql -U postgres -h /run/postgresql -d django -v ON_ERROR_STOP=1
+        script: WB-S-05.sql
+- id: WB-S-10
+  kind: switch
+  change: "spent-pool: Django's pool never opens a new connection"
+  must_fail: [WB-111]
+  named_cause: "the website stays broken although its database is back"
+  origin: n8n-io/n8n-hosting issue 124
+  steps: [{switch: spent-pool}]
+- id: WB-S-11
+  kind: live
+  change: "Deployment django: the liveness probe asks for a page from the database, and gives up at the first failure"
+  must_fail: [WB-111]
+  named_cause: "instances were restarted because the database was away"
+  origin: general
+  steps:
+    - patch:
+        kind: deployment
+        name: django
+        type: json
+        body:
+          - op: replace
+            path: /spec/template/spec/containers/0/livenessProbe
+            value: {httpGet: {path: /pages/welcome/, port: http}, periodSeconds: 1, timeoutSeconds: 1, failureThreshold: 1}
+  restart: [Deployment/django]
