@@ -22,7 +22,7 @@ Feature: Complete shop journey
       And its owner sees exactly one branch and one till
       And the database has the shop exactly as confirmed
 
-    @JS-202
+    @JS-202 @needs.own.platform_api
     Scenario: A second shop under the same short name is refused and leaves nothing behind
       Given the shop "Goldregen" is open
       When the platform administrator creates another shop under the same short name

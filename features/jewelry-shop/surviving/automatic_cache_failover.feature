@@ -14,7 +14,7 @@ Feature: Baskets and sign-ins survive the loss of a cache server
       Then there is exactly one leader
       And 2 copies follow it
 
-    @JS-601
+    @JS-601 @needs.own.drafts
     Scenario: A parked basket is kept on the leading cache server
       Given the shop "Goldregen" is open
       When the salesperson parks a basket

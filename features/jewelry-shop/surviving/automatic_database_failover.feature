@@ -62,7 +62,7 @@ Feature: Sales survive the loss of a database
       Then the database is complete again within 120 seconds
       And every confirmed sale is stored exactly once
 
-    @JS-510 @disruptive
+    @JS-510 @disruptive @needs.own.outage_reasons
     Scenario: Customers can buy again even when the new leader is lost as well
       When the leading database freezes for 60 seconds
       And the new leading database crashes

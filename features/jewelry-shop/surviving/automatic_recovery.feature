@@ -10,7 +10,7 @@ Feature: Automatic recovery from a total outage
     Background:
       Given customers are buying
 
-    @JS-1151 @critical @destructive
+    @JS-1151 @critical @destructive @needs.own.drafts @needs.own.web_sign_in
     Scenario: Nothing is missing after every part was killed at the same moment
       Given the salesperson has signed in on the website and parked a basket
       When every part of the system is killed without warning
@@ -20,7 +20,7 @@ Feature: Automatic recovery from a total outage
       And the sign-in is still there
       And the parked basket is still there
 
-    @JS-1151 @destructive @needs.node_power
+    @JS-1151 @destructive @needs.node_power @needs.own.drafts @needs.own.web_sign_in
     Scenario: Nothing is missing after a power cut
       Given the salesperson has signed in on the website and parked a basket
       When every machine is without power for 20 seconds

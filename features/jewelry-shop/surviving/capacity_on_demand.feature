@@ -24,7 +24,7 @@ Feature: Capacity on demand
         | few  |
         | many |
 
-    @JS-852 @JS-853 @JS-854 @critical @disruptive @needs.metrics @needs.ingress @needs.load_generator
+    @JS-852 @JS-853 @JS-854 @critical @disruptive @needs.metrics @needs.ingress @needs.load_generator @needs.own.unlimited_requests
     Scenario: In a rush, extra instances serve the customers, and stop afterwards
       Given the application runs with as few instances as agreed
       And customers are looking at goods as usual

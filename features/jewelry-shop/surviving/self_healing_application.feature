@@ -68,7 +68,7 @@ Feature: Self-healing application
     Background:
       Given customers are buying
 
-    @JS-804 @critical @destructive
+    @JS-804 @critical @destructive @needs.own.health_details @needs.own.outage_reasons
     Scenario: Customers are told when the database is away, and can buy as soon as it is back
       Given every instance of the application is asked all the time whether it works
       When every database freezes for 40 seconds
@@ -77,7 +77,7 @@ Feature: Self-healing application
       And customers can buy again within 10 seconds after the database is back
       And no instance of the application has restarted
 
-    @JS-804 @destructive @needs.network_policies
+    @JS-804 @destructive @needs.network_policies @needs.own.health_details @needs.own.outage_reasons
     Scenario: Customers are told when the connection to the database is lost, and can buy as soon as it is back
       Given every instance of the application is asked all the time whether it works
       When the application is cut off from the database for 30 seconds

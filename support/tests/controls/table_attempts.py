@@ -21,11 +21,13 @@ from support.tests.controls.table_isolation import people, store
 
 RING: Mapping[str, Any] = {"id": "r", "sku": "RING-1", "quantity": 10}
 SOLD_RING = {**RING, "quantity": 9}
-OWN = fake(receipts=True, gold_price=True, export=True, drafts=True, jobs=True)
+OWN = fake(receipts=True, gold_price=True, export=True, drafts=True, jobs=True, stock_history=True)
 
 
 class Stored:
     """A database that shows one ring of a shop, look after look; the last look stays."""
+
+    unread = ()
 
     def __init__(self, looks: Sequence[Mapping[str, Any]]) -> None:
         self._looks = [*looks]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -38,6 +38,7 @@ class OpenShop:
     owner: Person
     employee: Person
     opening: Answer
+    existing: bool = False  # whether it was there before the scenario, with goods and sales of its own
 
 
 class Visitor:
@@ -85,16 +86,19 @@ class Session:
 
     def rows(self, path: str) -> list[Body]:
         """All rows of a list, page by page. Raises Unknown when a page does not come."""
-        found: list[Body] = []
+        return list(self.each_row(path))
+
+    def each_row(self, path: str) -> Iterator[Body]:
+        """The same; a page is asked for when its first row is wanted."""
         joint = "&" if "?" in path else "?"
         for page in range(1, _PAGES + 1):
             answer = self.send("GET", path if page == 1 else f"{path}{joint}page={page}")
             if answer.status != 200:
                 raise Unknown(f"a list could not be read: {answer}")
             body = answer.body
-            found += body if isinstance(body, list) else body["results"]
+            yield from body if isinstance(body, list) else body["terminals" if "terminals" in body else "results"]
             if isinstance(body, list) or not body.get("next"):
-                return found
+                return
         raise Unknown(f"{path} did not end after {_PAGES} pages")
 
     def add_branch(self, name: str) -> Answer:
@@ -105,9 +109,9 @@ class Session:
         """A further till of a branch."""
         return self.send("POST", "/api/terminals/", {"terminal_id": code, "branch": branch})
 
-    def add_category(self, name: str) -> Answer:
+    def add_category(self, name: str, tenant: str) -> Answer:
         """A category of goods."""
-        return self.send("POST", "/api/inventory/categories/create/", {"name": name, "parent": None})
+        return self.send("POST", "/api/inventory/categories/create/", {"name": name, "parent": None, "tenant": tenant})
 
     def add_item(self, body: Body) -> Answer:
         """A piece of jewellery, with its opening stock."""
@@ -166,5 +170,11 @@ class Session:
 
 def order(terminal: str, items: Sequence[Body], **others: Any) -> Body:
     """A sale as it is sent: paid in cash, ten percent tax and no discount unless said otherwise."""
-    usual: Body = {"payment_method": "CASH", "tax_rate": "10.00", "discount_type": None, "discount_value": "0.00"}
-    return {"terminal_id": terminal, "items": list(items), **usual, **others}
+    usual: Body = {"payment_method": "CASH", "tax_rate": "10.00", "discount_value": "0.00"}
+    given = {name: value for name, value in others.items() if value is not None}  # the published shop refuses null
+    return {"terminal_id": terminal, "items": list(items), **usual, **given}
+
+
+def spelt_alike(told: Mapping[str, Any], **names: str) -> Body:
+    """An answer or a row with each of these fields, also where it has the published shop's name for it."""
+    return {**{ours: told[theirs] for ours, theirs in names.items() if theirs in told}, **told}

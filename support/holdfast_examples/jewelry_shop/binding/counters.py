@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.world import World
 from holdfast.web.metrics import CountedTraffic, ExpectedRise, read_while
+from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 _RESPONSES = "django_http_responses_total_by_status_view_method_total"
@@ -25,15 +26,16 @@ def count(world: World) -> CountedTraffic:
     Raises Unknown when a request was not served, or when instances came or went: then nothing can be compared.
     """
     work = _serve(world.things.get(Store), _REQUESTS, _SALES_MADE)
-    return CountedTraffic(served(_REQUESTS, _SALES_MADE), read_while(world.installation, "application", work))
+    rises = served(_REQUESTS, _SALES_MADE, own_metric=shop_of(world).own.sales_metric)
+    return CountedTraffic(rises, read_while(world.installation, "application", work))
 
 
-def served(requests: int, sales: int) -> Sequence[ExpectedRise]:
+def served(requests: int, sales: int, *, own_metric: bool = True) -> Sequence[ExpectedRise]:
     """What the counters must say of so many requests and sales."""
     return [
         ExpectedRise("answered requests", requests, _RESPONSES, lambda labels: _is(labels, "GET", "200")),
         ExpectedRise("answered sales", sales, _RESPONSES, lambda labels: _is(labels, "POST", "201")),
-        ExpectedRise("confirmed sales", sales, _SALES),
+        *([ExpectedRise("confirmed sales", sales, _SALES)] if own_metric else []),
     ]
 
 

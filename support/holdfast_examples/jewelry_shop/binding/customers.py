@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Row
 from holdfast.observer.ledger import StoredRow, row_of_item
-from holdfast.observer.plan import HttpProbe, ProbePlan, Sign, WriteProbe
+from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, Spec, WriteProbe
 from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.writer import direct_probe
@@ -58,6 +60,7 @@ class Customers(Traffic):
     written: str = "sales"
     system: JewelryShop | None = None
     store: Store | None = None
+    earlier: str = ""  # id of the newest sale that an existing shop had before they came
 
     def stored(self, host: str) -> Iterable[StoredRow]:
         """The sales of this ledger as one database member has them. Raises QuestionFailed."""
@@ -94,7 +97,7 @@ class Customers(Traffic):
             read_probe(f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}", item, headers)
             for name, address in entrances.items()
         ]
-        self.others.append(system.observer.start(ProbePlan(probes, LONGEST_S)))
+        self.others.append(system.observer.start(_plan(system, probes)))
 
 
 def buy(system: JewelryShop, rate: float) -> Customers:
@@ -108,10 +111,11 @@ def buy(system: JewelryShop, rate: float) -> Customers:
     system.clean_up("remove the rows of the probes", lambda: system.database.own_table.forget(name))
     system.database.own_table.make(name)  # refused with its remedy where the profile names no table
     sales = _selling(SALES, rate, [_entrance(system)], _headers(system, store), name, store, tills)
-    run = system.observer.start(
-        ProbePlan([sales, direct_probe(system, DIRECT, system.database.leader_address, name)], LONGEST_S)
-    )
-    return Customers(run, name, SALES, titles=_TITLES, system=system, store=store)
+    direct, earlier = direct_probe(system, DIRECT, system.database.leader_address, name), _newest_sale(store)
+    left = [direct.asking(statement) for statement in system.database.own_table.left(name)]
+    run = system.observer.start(_plan(system, [sales, direct], left))
+    members = None if system.database.entry.account.table_schema else system.database  # known by their addresses
+    return Customers(run, name, SALES, titles=_TITLES, members=members, system=system, store=store, earlier=earlier)
 
 
 def buy_at_instances(system: JewelryShop, traffic: Traffic, pods: Sequence[Pod]) -> None:
@@ -119,7 +123,7 @@ def buy_at_instances(system: JewelryShop, traffic: Traffic, pods: Sequence[Pod])
     store = store_of(traffic)
     bases = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
     probe = _selling(INSTANCES, _INSTANCE_RATE, bases, _headers(system, store), traffic.ledger, store)
-    traffic.others.append(system.observer.start(ProbePlan([probe], LONGEST_S)))
+    traffic.others.append(system.observer.start(_plan(system, [probe])))
     traffic.instances = [pod.name for pod in pods]
 
 
@@ -140,7 +144,7 @@ def work_for_workers(system: JewelryShop, traffic: Traffic) -> None:
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
     url = f"{_entrance(system)}/api/jobs/valuations/"
     probe = HttpProbe(WORK, _WORK_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
-    traffic.others.append(system.observer.start(ProbePlan([probe], LONGEST_S)))
+    traffic.others.append(system.observer.start(_plan(system, [probe])))
 
 
 def look(system: JewelryShop, rate: float) -> Customers:
@@ -149,7 +153,7 @@ def look(system: JewelryShop, rate: float) -> Customers:
     piece = store.stock("RING", "750.00", 10)
     probe = read_probe(LOOKS, rate, _entrance(system), piece.id, _headers(system, store))
     return Customers(
-        system.observer.start(ProbePlan([probe], LONGEST_S)), "", LOOKS, titles=_TITLES, system=system, store=store
+        system.observer.start(_plan(system, [probe])), "", LOOKS, titles=_TITLES, system=system, store=store
     )
 
 
@@ -159,8 +163,9 @@ def trade(system: JewelryShop, rate: float) -> Customers:
     headers, ledger = _headers(system, store), new_ledger(system)
     looking = read_probe(LOOKS, rate * (1 - _BUYERS), _entrance(system), store.pieces[0].id, headers)
     buying = _selling(SALES, rate * _BUYERS, [_entrance(system)], headers, ledger, store, tills)
-    run = system.observer.start(ProbePlan([looking, buying], LONGEST_S))
-    return Customers(run, ledger, LOOKS, titles=_TITLES, system=system, store=store)
+    earlier = _newest_sale(store)
+    run = system.observer.start(_plan(system, [looking, buying]))
+    return Customers(run, ledger, LOOKS, titles=_TITLES, system=system, store=store, earlier=earlier)
 
 
 def look_at_instances(system: JewelryShop, rate: float) -> Customers:
@@ -173,7 +178,7 @@ def look_at_instances(system: JewelryShop, rate: float) -> Customers:
     ]
     if not probes:
         raise Unknown("no instance of the application is ready")
-    run = system.observer.start(ProbePlan(probes, LONGEST_S))
+    run = system.observer.start(_plan(system, probes))
     return Customers(
         run, "", probes[0].name, system=system, store=store, instances=[pod.name for pod in pods], needed=_FEW_LOOKS
     )
@@ -187,7 +192,7 @@ def order_valuations(system: JewelryShop, company: str) -> Customers:
     headers = {**store.owner.authorization, "Host": system.profile.site.host}
     url, told = f"{_entrance(system)}/api/jobs/valuations/", {"id": "id"}
     probe = WriteProbe(JOBS, _WORK_RATE, [url], headers, {"pace_ms": 0}, told, done=(202,), refused=_REFUSED)
-    run = system.observer.start(ProbePlan([probe], LONGEST_S))
+    run = system.observer.start(_plan(system, [probe]))
     return Customers(run, "", JOBS, system=system, store=store, needed=_FEW_JOBS)
 
 
@@ -204,7 +209,7 @@ def open_dashboards(system: JewelryShop, pods: Sequence[Pod], cookie: str, usern
         )
         for number, pod in enumerate(pods)
     ]
-    run = system.observer.start(ProbePlan(probes, LONGEST_S))
+    run = system.observer.start(_plan(system, probes))
     return Customers(run, "", probes[0].name, instances=[pod.name for pod in pods], needed=_FEW_PAGES)
 
 
@@ -225,7 +230,7 @@ def _selling(
         rate,
         [f"{base}/api/pos/sales/create/" for base in bases],
         headers,
-        {**sale, "discount_type": None, "discount_value": "0.00"},
+        {**sale, "discount_value": "0.00"},
         {"id": "id", "sale_number": "sale_number", "total": "total"},
         ledger,
         {"till": [store.shop.terminal_id, *tills], "item": [piece.id for piece in store.pieces]},
@@ -253,13 +258,31 @@ def _entrance(system: JewelryShop) -> str:
 
 
 def _headers(system: JewelryShop, store: Store) -> Mapping[str, str]:
-    return {**store.till.authorization, "Host": system.profile.site.host}
+    return {**store.till.authorization, **system.forwarded, "Host": system.profile.site.host}
 
 
-def _listed(traffic: Traffic) -> list[StoredRow]:
+def _plan(system: JewelryShop, probes: Sequence[ProbeSpec], left: Sequence[Spec] = ()) -> ProbePlan:
+    """Under a rate limit a 429 slows the probes down, and counts as no attempt."""
+    return ProbePlan(probes, LONGEST_S, left, yields=not system.own.unlimited_requests)
+
+
+def _newest_sale(store: Store) -> str:
+    return str(next(store.owner.each_row("/api/sales/"), {"id": ""})["id"]) if store.shop.existing else ""
+
+
+def _listed(traffic: Customers) -> list[StoredRow]:
+    """The published shop lists sales without their lines: those come from the database, the rest from the list."""
+    assert traffic.system is not None
+    newest_first = store_of(traffic).owner.each_row("/api/sales/")
+    sales = list(takewhile(lambda sale: sale["id"] != traffic.earlier, newest_first))
+    lines: dict[str, list[Row]] = defaultdict(list)
+    if any("items" not in sale for sale in sales):
+        leader = traffic.system.database.leader_address
+        for row in traffic.system.sql.ask(leader, _SALES, [f"lg:{traffic.ledger}:%"], within=_READ_S):
+            lines[str(row["id"])].append({**row, "inventory_item": row["item"], "notes": row["note"]})
     rows = []
-    for sale in store_of(traffic).owner.rows("/api/sales/"):
-        for line in sale["items"]:
+    for sale in sales:
+        for line in sale.get("items", lines[str(sale["id"])]):
             facts = {"id": str(sale["id"]), "sale_number": str(sale["sale_number"]), "total": str(sale["total"])}
             item, quantity = str(line["inventory_item"]), int(line["quantity"])
             rows.append(row_of_item(str(line["notes"]), traffic.ledger, item, quantity, facts))
@@ -273,7 +296,8 @@ def _facts(row: Row) -> dict[str, str]:
 def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
     """Beside the customers, every instance of the application sells and the workers have jobs to do."""
     buy_at_instances(system, traffic, system.parts.ready_pods("application"))
-    work_for_workers(system, traffic)
+    if system.own.jobs:
+        work_for_workers(system, traffic)
 
 
 # What customers do, and how often in a second. Buying shows by the tenth of a second how long the shop is away; who

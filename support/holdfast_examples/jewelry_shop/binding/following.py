@@ -52,13 +52,16 @@ def read(world: World, story: PostgresFailover) -> Followed:
     if not later:
         raise Unknown("no member has confirmed a write on a later timeline: there is no new leader to follow")
     now = {pod.name: pod for part in ("application", "background worker") for pod in system.parts.pods(part)}
-    jobs = _seconds_of_workers(system, story)
+    jobs = _seconds_of_workers(system, story) if system.own.jobs else {}
+    if not system.own.jobs:
+        world.remarks.append(f"The background workers were not checked: that {system.profile.lacking('own.jobs')}.")
     follows = []
-    before = {pod.name: pod for part in ("application", "background worker") for pod in story.instances[part]}
+    parts = ("application", "background worker") if system.own.jobs else ("application",)
+    before = {pod.name: pod for part in parts for pod in story.instances[part]}
     for name, pod in before.items():
         same = name in now and (now[name].uid, now[name].restarts) == (pod.uid, pod.restarts)
         if name in story.traffic.instances:
-            follows.append(_application(story, name, same, later[0].end))
+            follows.append(_application(story, name, same, later[0].end, named=system.own.confirmed_by_header))
         else:
             follows.append(Follow(name, same, jobs.get(name), "finished no job"))
     return Followed(follows)
@@ -85,12 +88,16 @@ def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
     return without_complaints(f"a write by every instance within {limit:g} s, without a restart", complaints)
 
 
-def _application(story: PostgresFailover, name: str, same: bool, first: float) -> Follow:
+def _application(story: PostgresFailover, name: str, same: bool, first: float, *, named: bool = True) -> Follow:
+    """Where sales do not name their timeline, those count that began after the fault and ended after the takeover."""
     place, number = story.traffic.instances.index(name), len(story.traffic.instances)
     own = [one for one in story.traffic.attempts(INSTANCES) if one.seq % number == place]
     own += [one for one in story.traffic.attempts(story.traffic.leading) if one.instance == name]
     before = story.before.timeline
-    wrote = [one.end for one in own if one.ok and int(one.timeline or "0", 16) > before]
+    if named:
+        wrote = [one.end for one in own if one.ok and int(one.timeline or "0", 16) > before]
+    else:
+        wrote = [one.end for one in own if one.ok and one.start >= story.in_effect and one.end >= first]
     told = next((one.error for one in reversed(own) if not one.ok and one.end >= first), "no answer")
     return Follow(name, same, max(0.0, min(wrote) - first) if wrote else None, told)
 

@@ -16,7 +16,7 @@ from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.inspection_results import Answers
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of, workers_in
 
 _ANSWER_S = 3.0  # seconds for one page, as promised
 _ASKED_S = 5.0  # seconds until a question is given up: a page that is late shall be seen to be late
@@ -24,6 +24,7 @@ _PAGES = ("/health/", "/health/live/", "/health/startup/", "/health/ready/", "/h
 # By the profile's words: the application's own for what it works with, and ours.
 _CHECKS = {"database": "database", "cache": "cache", "background worker": "celery"}
 NAMES = {"database": "database", "cache": "cache", "background worker": "workers"}
+_WELL = ("ok", "healthy")
 # The queue lives in the cache: without it nobody can know whether the workers answer.
 _WITH = {"cache": {"cache", "background worker"}}
 
@@ -45,8 +46,9 @@ class HealthPages(Answers):
 
     unserved: ClassVar[str] = "A status page is missing or late"
     pages: Sequence[Pages]
-    version: str
+    version: str  # empty: none is configured
     workers: Sequence[str]  # instances that are ready
+    detailed: bool = True  # the door health_details
 
     def __str__(self) -> str:
         return ", ".join(map(str, self.pages)) or "nobody"
@@ -65,7 +67,8 @@ def ask_all(system: JewelryShop, instances: Sequence[Pod] = ()) -> HealthPages:
     with ThreadPoolExecutor(max_workers=max(1, len(pods))) as pool:  # a page with a missing part takes its time
         pages = list(pool.map(lambda pod: _pages_of(system, pod), pods))
     workers = [pod.name for pod in system.parts.ready_pods("background worker")]
-    return HealthPages(pages, system.configured(system.own.version), workers)
+    version = system.configured(system.own.version) if system.own.version else ""
+    return HealthPages(pages, version, workers, system.own.health_details)
 
 
 def look_up(world: World) -> HealthPages:
@@ -94,10 +97,36 @@ def tells_the_truth(seconds: float = _ANSWER_S, missing: str = "") -> ComplaintM
 def _of_instance(pages: Pages, health: HealthPages, seconds: float, missing: str) -> list[str]:
     slow = [f"{path} took {answer.seconds:.1f} s" for path, answer in pages.answers.items() if answer.seconds > seconds]
     own, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
-    wanted = {"status": "ok", "version": health.version, "pod": pages.pod}
+    if not health.detailed:
+        return [*slow, *_plain_pages(pages, health, missing)]
+    wanted = {"status": "ok", "version": health.version or own.told("version"), "pod": pages.pod}
     found = _page(own, 200, wanted, ["environment"])
     found += _page(live, 200, {"status": "alive"}) + _page(startup, 200, {"status": "started"})
     return [*slow, *found, *_ready_page(ready, missing), *_detailed_page(detailed, missing, health.workers)]
+
+
+def _plain_pages(pages: Pages, health: HealthPages, missing: str) -> list[str]:
+    """Statuses, and what the detailed page calls well. The start-up page may fail while something is away."""
+    own, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
+    wanted = [(own, 200), (live, 200), (ready, 503 if missing == "database" else 200)]
+    wanted += [(detailed, 503)] if missing else [(detailed, 200), (startup, 200)]
+    found = [
+        f"{one.path} was answered {one.status or one.error} instead of {status}"
+        for one, status in wanted
+        if one.status != status
+    ]
+    if health.version and own.told("version") != health.version:
+        found.append(f"{own.path}: version is {own.told('version')!r} instead of {health.version!r}")
+    for part, name in _CHECKS.items():
+        told = detailed.told(f"checks.{name}.status")
+        if part == missing and told in (*_WELL, None):
+            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} away and called {told!r}")
+        elif part not in _WITH.get(missing, {missing}) and told not in _WELL:
+            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} called {told!r}")
+    named = workers_in(detailed.told("checks.celery") or {})
+    if not missing and sorted(named) != sorted(health.workers):
+        found.append(f"{detailed.path} names the workers {named}, ready are {sorted(health.workers)}")
+    return found
 
 
 def _page(answer: Answer, status: int, wanted: Mapping[str, Any], others: Sequence[str] = ()) -> list[str]:

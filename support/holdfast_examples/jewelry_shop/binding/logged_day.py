@@ -73,7 +73,7 @@ def live(world: World) -> LoggedDay:
     for session in (store.owner, store.till):
         secrets[str(session.authorization["Authorization"]).removeprefix("Bearer ")] = "token"
     ids = {what: answer.request_id for what, answer in done.items()}
-    asked, version = requests(ids, valuation.answer.request_id), system.configured(system.own.version)
+    asked, version = requests(ids, valuation.answer.request_id), system.configured(system.own.version or "")
     return LoggedDay(FORMAT, asked, _TRACE, secrets, services(system), version)
 
 

@@ -2,35 +2,94 @@
 
 from __future__ import annotations
 
+from typing import Self
+
+from pydantic import model_validator
+
 from holdfast.profiles.model import Account, Section
+
+
+class ExistingShop(Section):
+    """A tenant that is kept for tests: nobody else may work in it during a run."""
+
+    owner: Account
+    """its owner"""
+    salesperson: Account | None = None
+    """an employee; without one the owner sells"""
 
 
 class Own(Section):
     """How a deployment of the shop differs from another."""
 
-    platform_admin: Account
-    """the account that opens and closes shops"""
-    reader: Account
-    """the account that reads the shop's tables, to compare them with what customers were told"""
+    platform_admin: Account | None = None
+    """the account of a platform administrator"""
+    platform_api: bool = True
+    """whether `/api/platform/shops/` opens, suspends and removes shops"""
+    open_shop: list[str] = []  # noqa: RUF012 (pydantic copies defaults)
+    """a command that makes a tenant and its two users in an application pod, from one line of JSON on stdin"""
+    shops: list[ExistingShop] = []  # noqa: RUF012 (pydantic copies defaults)
+    """existing tenants, used in place of new ones; tenant isolation needs two"""
+    reader: Account | None = None
+    """the account that reads the shop's tables past row security; unset: the database's `account`"""
+    audit_tables: list[str] = []  # noqa: RUF012 (pydantic copies defaults)
+    """tables in which a refused request may leave a row"""
     signing_key: str
     """<secret>/<key> of the key that signs tokens"""
     settings: str
     """the ConfigMap with the settings of the application"""
-    version: str
-    """<config map>/<key> of the version that is delivered"""
+    role_setting: str = "POSTGRES_USER"
+    """its key with the application's database role"""
+    version: str | None = None
+    """a configured version that `/health/` reports, as <config map>/<key>"""
     manage: str
     """the command that lists the migrations in an instance, such as python manage.py"""
     served_by_header: bool = True
-    """whether answers name the instance that was asked"""
+    """whether answers name the instance that was asked (`X-Served-By`)"""
+    confirmed_by_header: bool = True
+    """whether a sale names the database member that confirmed it (`X-Confirmed-By`)"""
+    request_logs: bool = True
+    """whether front and application log each request as JSON, with its `request_id`"""
+    health_details: bool = True
+    """whether health pages name their pod, and readiness names database and cache"""
+    outage_reasons: bool = True
+    """whether a request during an outage gets 503 with `error` and `reason`"""
+    unlimited_requests: bool = True
+    """whether one address may send any number of requests and sign-ins"""
+    stock_history: bool = True
+    """whether every change of stock is a row of `stock_adjustments`"""
+    amcheck: bool = True
+    """whether the reader may check tables and indexes with amcheck"""
+    sales_metric: bool = True
+    """whether `/metrics` has `shop_sales_confirmed_total`"""
     drafts: bool = True
-    """whether receipts can be drafted"""
+    """whether baskets can be parked (`/api/pos/drafts/`)"""
     jobs: bool = True
-    """whether there are background jobs"""
+    """whether valuations run as background jobs (`/api/jobs/`, tables `jobs` and `job_lines`)"""
     receipts: bool = True
-    """whether receipts are filled in later"""
+    """whether receipts are filled in later (`/api/reports/day/`, tables `receipts` and `day_totals`)"""
     gold_price: bool = True
-    """whether the price of gold is recorded"""
+    """whether the price of gold is recorded (`/api/pricing/gold/`, table `gold_prices`)"""
     export: bool = True
-    """whether the stock can be exported"""
+    """whether the stock can be exported (`/api/inventory/export/`)"""
     web_sign_in: bool = True
-    """whether there is a website to sign in to"""
+    """whether a sign-in on the website is kept in the cache, and `/dashboard/` also answers in JSON"""
+
+    @model_validator(mode="after")
+    def _has_one_way_to_a_shop(self) -> Self:
+        if self.platform_api and (self.open_shop or self.shops):
+            raise ValueError("`open_shop` and `shops` take the place of the platform's API: add `platform_api: false`")
+        if self.platform_api and not self.platform_admin:
+            raise ValueError("name the `platform_admin`, or say `platform_api: false` and give `open_shop` or `shops`")
+        if not self.platform_api and bool(self.open_shop) == bool(self.shops):
+            raise ValueError("with `platform_api: false`, give either the command `open_shop` or existing `shops`")
+        return self
+
+    @property
+    def absent_tables(self) -> set[str]:
+        """The tables of the doors that are shut."""
+        tables = {
+            "stock_history": ("stock_adjustments",),
+            "jobs": ("jobs", "job_lines"),
+            "receipts": ("receipts", "day_totals"),
+        }
+        return {table for door, names in tables.items() if not getattr(self, door) for table in names}

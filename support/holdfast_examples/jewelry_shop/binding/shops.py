@@ -5,12 +5,15 @@ from __future__ import annotations
 import secrets
 import string
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 
+from holdfast.base.errors import Skipped
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Way
+from holdfast.scenario.installation import CleanUp
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor
 
 _LETTERS = 4  # as agreed for names of shops; with run and scenario in front no two shops meet
@@ -43,9 +46,7 @@ def _letters() -> str:
 class Shops:
     """Opens and removes shops as the platform administrator."""
 
-    def __init__(
-        self, way: Way, administrator: Person, naming: Naming, clean_up: Callable[[str, Callable[[], None]], None]
-    ):
+    def __init__(self, way: Way, administrator: Callable[[], Person], naming: Naming, clean_up: CleanUp):
         self._visitor = Visitor(way)
         self._administrator = administrator
         self._naming = naming
@@ -56,7 +57,8 @@ class Shops:
 
     def administrator(self) -> Session:
         """The platform administrator, signed in. Raises Broken with the shop's own cause when that fails."""
-        answer = self._visitor.sign_in(self._administrator.username, self._administrator.password)
+        person = self._administrator()
+        answer = self._visitor.sign_in(person.username, person.password)
         expect(answer, answered(200), "The platform administrator cannot sign in")
         return Session(self._visitor.way, str(answer.told("access")))
 
@@ -65,13 +67,11 @@ class Shops:
         session = self.administrator()
         self.signed_in(session)
         name = slug or self._naming.slug()
-        tail = secrets.token_hex(2)  # user names are unique over all shops, also when the short name is not
-        owner = _person(f"{name}.{tail}.owner", "TENANT_OWNER")
-        employee = _person(f"{name}.{tail}.till1", "TENANT_EMPLOYEE")
+        owner, employee = new_people(name)
         # Registered before the call: a shop whose confirmation got lost must go, too.
         asked: list[Answer] = []
         self._clean_up(f"remove the shop {name}", lambda: None if _surely_refused(asked) else self._remove(name))
-        answer = session.send("POST", "/api/platform/shops/", _opening(company_name, name, owner, employee))
+        answer = session.send("POST", "/api/platform/shops/", description(company_name, name, owner, employee))
         asked.append(answer)
         if answer.status != 201:
             return answer, None
@@ -103,15 +103,20 @@ class Shops:
 
     def _remove(self, slug: str) -> None:
         """Reads the books of the shop, then deletes it with all its rows; a shop that never came to be is no error."""
-        session = self._visitor.session(self._administrator)
-        found = [row for row in session.rows(f"/api/platform/shops/?prefix={slug}") if row["slug"] == slug]
-        try:
-            for shop in [shop for shop in self.opened if shop.slug == slug]:
-                self.opened.remove(shop)
-                self.before_removal(shop)
-        finally:
-            for row in found:
-                _deleted(delete(session, row))
+        with suppress(Skipped):  # by a rate limit: a later run removes it as a left-over
+            session = self._visitor.session(self._administrator())
+            found = [row for row in session.rows(f"/api/platform/shops/?prefix={slug}") if row["slug"] == slug]
+            try:
+                self.leave(slug)
+            finally:
+                for row in found:
+                    _deleted(delete(session, row))
+
+    def leave(self, slug: str) -> None:
+        """Reads the books of the shop, which is not open from then on."""
+        for shop in [shop for shop in self.opened if shop.slug == slug]:
+            self.opened.remove(shop)
+            self.before_removal(shop)
 
 
 def delete(administrator: Session, row: Body) -> Answer:
@@ -129,11 +134,18 @@ def _deleted(answer: Answer) -> None:
         raise Unknown(f"a shop of the suite could not be removed: {answer}")
 
 
+def new_people(slug: str) -> tuple[Person, Person]:
+    """Owner and employee of a new shop."""
+    tail = secrets.token_hex(2)  # user names are unique over all shops, also when the short name is not
+    return _person(f"{slug}.{tail}.owner", "TENANT_OWNER"), _person(f"{slug}.{tail}.till1", "TENANT_EMPLOYEE")
+
+
 def _person(username: str, role: str) -> Person:
     return Person(username, secrets.token_urlsafe(_PASSWORD_BYTES), role)
 
 
-def _opening(company_name: str, slug: str, owner: Person, employee: Person) -> dict[str, object]:
+def description(company_name: str, slug: str, owner: Person, employee: Person) -> Body:
+    """A new shop, for the platform's API or for the command that takes its place."""
     return {
         "company_name": company_name,
         "slug": slug,

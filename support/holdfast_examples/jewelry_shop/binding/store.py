@@ -3,18 +3,26 @@
 from __future__ import annotations
 
 import secrets
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any
 
+from holdfast.base.errors import Skipped
 from holdfast.base.expect import expect
+from holdfast.base.waiting import Broken
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session
 
 _NO_CATEGORY = ""
+
+
+def unique(name: str) -> str:
+    """The name with a tail of its own: an existing shop has what earlier runs have left."""
+    return f"{name}-{secrets.token_hex(4)}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,16 +50,20 @@ class Store:
     pieces: list[Piece] = field(default_factory=list)
     sales: list[Answer] = field(default_factory=list)
     _category: str = _NO_CATEGORY
+    _corrected: Counter[str] = field(default_factory=Counter)  # piece -> sum of its corrections of stock
 
     def person(self, role: str) -> Person:
-        """The owner, or the employee."""
+        """The owner, or the employee. Raises Skipped when the shop has none."""
+        if role != "owner" and self.shop.employee == self.shop.owner:
+            raise Skipped("needs the account of a salesperson (profile key own.shops)")
         return self.shop.owner if role == "owner" else self.shop.employee
 
     def description(self, article: str, price: str, quantity: int, **others: Any) -> Body:
         """What the owner says of a new piece; the article number gets a tail of its own."""
         cost = str((Decimal(price) * Decimal("0.6")).quantize(Decimal("0.01")))  # below the price, or it is refused
         body = {
-            "sku": f"{article}-{secrets.token_hex(2)}",
+            "tenant": self.shop.tenant_id,
+            "sku": unique(article),
             "name": f"Ring {article}",
             "category": self.category(),
             "karat": 18,
@@ -66,7 +78,7 @@ class Store:
     def category(self) -> str:
         """The shop's one category of goods, made when it is first needed."""
         if self._category == _NO_CATEGORY:
-            answer = self.owner.add_category("Rings")
+            answer = self.owner.add_category(unique("Rings"), self.shop.tenant_id)
             expect(answer, answered(201), "A new shop cannot add a category of goods")
             self._category = str(answer.told("id"))
         return self._category
@@ -76,9 +88,30 @@ class Store:
         sent = self.description(article, price, quantity)
         answer = self.owner.add_item(sent)
         expect(answer, answered(201), "A new shop cannot take goods into stock")
-        piece = Piece(str(answer.told("id")), str(sent["sku"]), sent, answer.body)
+        piece = Piece(self.id_of(sent, answer), str(sent["sku"]), sent, answer.body)
         self.pieces.append(piece)
         return piece
+
+    def id_of(self, sent: Mapping[str, Any], confirmed: Answer) -> str:
+        """Of a new piece; the published shop confirms one without it. Raises Broken when it is not listed either."""
+        if confirmed.told("id"):
+            return str(confirmed.told("id"))
+        for row in self.owner.each_row(f"/api/inventory/items/?search={sent['sku']}"):
+            if row["sku"] == sent["sku"]:
+                return str(row["id"])
+        raise Broken(f"Goods that were taken into stock are not in the stock list\nSeen:      no {sent['sku']}")
+
+    def correct(self, piece: Piece, kind: str, quantity: int) -> None:
+        """ADD, DEDUCT or SET, while nobody sells. Raises Broken when it is refused."""
+        expect(self.owner.adjust(piece.id, kind, quantity), answered(200), "A correction of stock was refused")
+        lines = [line for sale in self.confirmed for line in sale.told("items") if line["inventory_item"] == piece.id]
+        left = self.stocked[piece.id] - sum(int(line["quantity"]) for line in lines)
+        self._corrected[piece.id] += {"ADD": quantity, "DEDUCT": -quantity, "SET": quantity - left}[kind]
+
+    @property
+    def stocked(self) -> dict[str, int]:
+        """Opening stock and corrections of each piece, by its id, as they were confirmed."""
+        return {piece.id: piece.opening + self._corrected[piece.id] for piece in self.pieces}
 
     def sell(self, *lines: tuple[Piece, int], tax: str = "10.00", terminal: str = "") -> Answer:
         """One attempt to sell; the answer is kept, whatever it is."""
@@ -89,7 +122,7 @@ class Store:
 
     def open_tills(self, number: int) -> list[str]:
         """So many further tills in the shop's branch; their ids."""
-        answers = [self.owner.add_till(f"till-{index + 2}", self.shop.branch_id) for index in range(number)]
+        answers = [self.owner.add_till(unique("till"), self.shop.branch_id) for _ in range(number)]
         for answer in answers:
             expect(answer, answered(201), "A shop cannot open a further till")
         return [str(answer.told("id")) for answer in answers]

@@ -2,20 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from holdfast.clients.sql import Row, SqlClient
+from holdfast_examples.jewelry_shop.binding.api import spelt_alike
 
 # Tables whose rows belong to a shop, with the columns that a change would show in.
 _TABLES_OF_A_SHOP = ("tenants", "branches", "sales_terminals", "users")
+# In the published shop these have no tenant_id, and belong to a shop through their parent.
+THROUGH_PARENT = {
+    "sales_terminals": "branch_id IN (SELECT id FROM branches WHERE tenant_id = %s)",
+    "sale_items": "sale_id IN (SELECT id FROM sales WHERE tenant_id = %s)",
+}
+
+
+def of_shop(table: str) -> str:
+    """The condition for a shop's rows in a table; its parameter is the shop's id."""
+    return "id = %s" if table == "tenants" else THROUGH_PARENT.get(table, "tenant_id = %s")
 
 
 class Truth:
     """Questions to the leading database member."""
 
-    def __init__(self, sql: SqlClient, leader: str) -> None:
+    def __init__(self, sql: SqlClient, leader: str, unread: Collection[str] = ()) -> None:
         self._sql = sql
+        self.unread = unread  # tables that this deployment lacks, or that only keep an audit trail
         self._leader = leader  # address of the leader Service: whoever leads answers
 
     def ask(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
@@ -30,9 +42,8 @@ class Truth:
         """How many shops, branches, tills and people are stored under a shop's id."""
         counts = {}
         for table in _TABLES_OF_A_SHOP:
-            column = "id" if table == "tenants" else "tenant_id"
             # The names are constants of this file; the id is a parameter.
-            rows = self.ask(f"SELECT count(*) AS number FROM {table} WHERE {column} = %s", [tenant])  # noqa: S608
+            rows = self.ask(f"SELECT count(*) AS number FROM {table} WHERE {of_shop(table)}", [tenant])  # noqa: S608
             counts[table] = int(rows[0]["number"])
         return counts
 
@@ -52,15 +63,17 @@ class Truth:
 
     def ids(self, table: str, tenant: str) -> set[str]:
         """The ids of a shop's rows in one of its tables (a constant of the caller)."""
-        return {str(row["id"]) for row in self.ask(f"SELECT id FROM {table} WHERE tenant_id = %s", [tenant])}  # noqa: S608
+        return {str(row["id"]) for row in self.ask(f"SELECT id FROM {table} WHERE {of_shop(table)}", [tenant])}  # noqa: S608
 
-    def count(self, table: str, tenant: str) -> int:
-        """How many rows a shop has in one of its tables."""
-        return len(self.ids(table, tenant))
+    def count(self, table: str, tenant: str, piece: str) -> int:
+        """How many rows a shop has got in one of its tables since it took this piece into stock."""
+        since = "created_at >= (SELECT created_at FROM inventory_items WHERE id = %s)"
+        return len(self.ask(f"SELECT id FROM {table} WHERE {of_shop(table)} AND {since}", [tenant, piece]))  # noqa: S608
 
     def sale(self, sale: str) -> list[Row]:
         """The rows of sales with this id."""
-        return self.ask("SELECT * FROM sales WHERE id = %s", [sale])
+        rows = self.ask("SELECT * FROM sales WHERE id = %s", [sale])
+        return [spelt_alike(row, discount_amount="discount") for row in rows]
 
     def lines(self, sale: str) -> list[Row]:
         """The lines of a sale."""

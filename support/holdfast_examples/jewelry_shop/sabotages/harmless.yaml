@@ -78,6 +78,13 @@
   kind: fresh
   change: "no answer names the instance that gave it, and the profile says so"
   must_fail: []
+- id: JS-H-15
+  kind: switch
+  change: "as_published: no route, header or field that the published shop lacks, and the profile says so"
+  must_fail: []
+  profile: support/holdfast_examples/jewelry_shop/profiles/published.yaml
+  steps: [{switch: as_published}]
+  restart: [Deployment/django]
 # Of what any cache promises.
 - id: RD-H-01
   kind: live

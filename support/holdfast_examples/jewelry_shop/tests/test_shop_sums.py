@@ -104,13 +104,15 @@ def test_what_is_left_behind_is_named(after: RowSnapshot, words: str) -> None:
 
 
 class Told:
-    """A database that has two tables with rows of shops, and a counter."""
+    """A database that has two tables with rows of shops, a counter, and an audit trail."""
+
+    unread = ("audit_logs",)
 
     def ask(self, statement: str, params: Any = ()) -> list[dict[str, Any]]:
         if not params:
-            return [{"name": name} for name in ("inventory_items", "sale_counters", "sales")]
+            return [{"name": name} for name in ("audit_logs", "inventory_items", "sale_counters", "sales")]
         assert "sale_counters" not in statement
-        assert list(params) == ["t", "t"]
+        assert list(params) == ["t"] * 4
         return [
             {"name": "inventory_items", "row": '{"id": "r", "quantity": 3}'},
             {"name": "sales", "row": '{"day": 1}'},
@@ -119,7 +121,7 @@ class Told:
 
 def test_every_row_of_a_shop_is_read_but_the_last_number_of_a_day() -> None:
     trace = row_snapshot.read_snapshot(Told(), "t")  # type: ignore[arg-type]
-    assert set(trace.tables) == {"inventory_items", "sales"}
+    assert set(trace.tables) == {"inventory_items", "sale_items", "sales", "sales_terminals"}
     assert trace.tables["inventory_items"]["r"]["quantity"] == 3
     assert set(trace.only(["sales"]).tables) == {"sales"}
     assert str(trace) == "inventory_items 1, sales 1"

@@ -10,6 +10,7 @@ SWITCHES = frozenset(
     {
         "ack_before_commit",
         "any_password",
+        "as_published",
         "foreign_refs",
         "health_always_ok",
         "ignore_full_disk",

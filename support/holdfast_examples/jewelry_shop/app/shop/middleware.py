@@ -15,6 +15,7 @@ from shop.health.checker import database_reason
 from shop.logs import log_event
 from shop.places import Places
 from shop.request import RequestState, enter_request, new_request_id
+from shop.sabotage import sabotaged
 
 _TURN_S = 3.0  # seconds for which a request may wait for its turn; they count towards its deadline
 _GIVEN_ID = re.compile(r"[A-Za-z0-9_.-]{8,64}")
@@ -44,7 +45,8 @@ class RequestMiddleware:
         answer.headers["X-Request-ID"] = state.request_id
         if config.shop_served_by:
             answer.headers["X-Served-By"] = config.pod_name
-        _log(request, answer, state)
+        if not sabotaged("as_published"):
+            _log(request, answer, state)
         return answer
 
     def process_exception(self, _request: HttpRequest, exception: Exception) -> HttpResponse | None:

@@ -17,6 +17,19 @@ _LEADER_LIMIT_S = 90
 _LOOK_EVERY_S = 1
 _LOCK = 7_305_001  # any number: all Jobs of this system must use the same
 _OWNER = "jewelry_owner"
+# The role of profiles/published.yaml, which may read only the tables that the published shop has, too.
+_GUEST = "jewelry_tester"
+_COMMON_TABLES = (
+    "tenants",
+    "branches",
+    "users",
+    "sales_terminals",
+    "inventory_categories",
+    "inventory_items",
+    "sales",
+    "sale_items",
+    "django_migrations",
+)
 
 
 def main() -> None:
@@ -35,6 +48,7 @@ def main() -> None:
         app_user: ("", app_password),
         platform: ("BYPASSRLS", config.postgres_platform_password),
         "jewelry_readonly": ("BYPASSRLS", os.environ["POSTGRES_READONLY_PASSWORD"]),
+        _GUEST: ("BYPASSRLS", os.environ["POSTGRES_READONLY_PASSWORD"]),
         "holdfast_probe": ("", os.environ["POSTGRES_PROBE_PASSWORD"]),
     }
     with _leader("postgres") as server:
@@ -47,6 +61,7 @@ def main() -> None:
         _run_migrations(os.environ.get("MIGRATE_TARGET", ""))
         with _leader(config.postgres_db) as database:
             _make_administrator(database, config.platform_admin_password)
+            _admit_guest(database, config.postgres_db)
     log_event("migrate", "the database is complete")
 
 
@@ -152,6 +167,13 @@ def _run_migrations(target: str) -> None:
     for app in apps.get_app_configs():
         if app.name.startswith("shop.") and app.label != held_back:
             call_command("migrate", app.label, verbosity=0, interactive=False)
+
+
+def _admit_guest(database: psycopg.Connection[Any], name: str) -> None:
+    guest, tables = sql.Identifier(_GUEST), sql.SQL(", ").join(map(sql.Identifier, _COMMON_TABLES))
+    database.execute(sql.SQL("GRANT pg_monitor TO {}").format(guest))
+    database.execute(sql.SQL("GRANT CREATE ON DATABASE {} TO {}").format(sql.Identifier(name), guest))
+    database.execute(sql.SQL("GRANT SELECT ON {} TO {}").format(tables, guest))
 
 
 def _make_administrator(database: psycopg.Connection[Any], password: str) -> None:

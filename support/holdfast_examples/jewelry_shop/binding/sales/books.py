@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Mapping
 from dataclasses import dataclass
 from decimal import ROUND_HALF_UP, Decimal
 
@@ -15,10 +16,7 @@ _CENT = Decimal("0.01")
 _NUMBER = re.compile(r"SALE-\d{8}-\d{6}")
 
 _ITEMS = """
-SELECT i.id, i.sku, i.quantity, b.tenant_id AS branch_shop, c.tenant_id AS category_shop, i.tenant_id,
-       coalesce((SELECT sum(a.delta) FROM stock_adjustments a WHERE a.item_id = i.id), 0) AS booked,
-       coalesce((SELECT sum(a.delta) FROM stock_adjustments a
-                 WHERE a.item_id = i.id AND a.kind <> 'SALE'), 0) AS stocked,
+SELECT i.id, i.sku, i.quantity, b.tenant_id AS branch_shop, c.tenant_id AS category_shop, i.tenant_id, {history}
        coalesce((SELECT sum(l.quantity) FROM sale_items l JOIN sales s ON s.id = l.sale_id
                  WHERE l.inventory_item_id = i.id AND s.status = 'COMPLETED'), 0) AS sold
 FROM inventory_items i
@@ -26,19 +24,28 @@ LEFT JOIN branches b ON b.id = i.branch_id
 LEFT JOIN inventory_categories c ON c.id = i.category_id
 WHERE i.tenant_id = %s
 """
+_HISTORY = """
+coalesce((SELECT sum(a.delta) FROM stock_adjustments a WHERE a.item_id = i.id), 0) AS booked,
+coalesce((SELECT sum(a.delta) FROM stock_adjustments a WHERE a.item_id = i.id AND a.kind <> 'SALE'), 0) AS stocked,
+"""
+# The published shop calls the discount `discount`, and its lines have no tenant_id: to_jsonb reads either layout.
 _SALES = """
-SELECT s.id, s.sale_number, s.subtotal, s.discount_amount, s.tax, s.total,
+SELECT s.id, s.sale_number, s.subtotal, s.tax, s.total,
+       coalesce(to_jsonb(s) ->> 'discount_amount', to_jsonb(s) ->> 'discount') AS discount_amount,
        (SELECT sum(l.subtotal) FROM sale_items l WHERE l.sale_id = s.id) AS lines
 FROM sales s WHERE s.tenant_id = %s
 """
 _LINES = """
-SELECT l.id, l.quantity, l.unit_price, l.discount, l.subtotal, l.tenant_id,
+SELECT l.id, l.quantity, l.unit_price, l.discount, l.subtotal,
+       coalesce((to_jsonb(l) ->> 'tenant_id')::uuid, s.tenant_id) AS tenant_id,
        s.tenant_id AS sale_shop, i.tenant_id AS item_shop
 FROM sale_items l
 LEFT JOIN sales s ON s.id = l.sale_id
 LEFT JOIN inventory_items i ON i.id = l.inventory_item_id
-WHERE l.tenant_id = %s
+WHERE %s::uuid IN (s.tenant_id, i.tenant_id)
 """
+_OF_GOODS = " AND i.id::text = ANY(%s)"
+_SINCE_GOODS = " AND s.created_at >= (SELECT min(i.created_at) FROM inventory_items i WHERE i.id::text = ANY(%s))"
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +64,18 @@ class Books:
 
 def read_books(truth: Truth, slug: str, tenant: str, tax_rate: Decimal | None = None) -> Books:
     """The books of one shop, read at one moment per table: the shop must be at rest."""
-    return Books(slug, truth.ask(_ITEMS, [tenant]), truth.ask(_SALES, [tenant]), truth.ask(_LINES, [tenant]), tax_rate)
+    items = truth.ask(_ITEMS.format(history=_HISTORY), [tenant])
+    return Books(slug, items, truth.ask(_SALES, [tenant]), truth.ask(_LINES, [tenant]), tax_rate)
+
+
+def read_books_of(truth: Truth, slug: str, tenant: str, stocked: Mapping[str, int]) -> Books:
+    """The same of some goods, by their id with what was taken into stock, and of all sales since they came."""
+    if not stocked:
+        return Books(slug, [], [], [])
+    which = [tenant, sorted(stocked)]
+    rows = truth.ask(_ITEMS.format(history="") + _OF_GOODS, which)
+    items: list[Row] = [{**row, "stocked": stocked[str(row["id"])]} for row in rows]
+    return Books(slug, items, truth.ask(_SALES + _SINCE_GOODS, which), truth.ask(_LINES + _OF_GOODS, which))
 
 
 def adds_up() -> ComplaintMatcher[Books]:
@@ -82,7 +100,7 @@ def _stock(books: Books) -> list[str]:
             found.append(f"stock lowered by a refused sale: {story}")
         elif quantity != stocked - sold:
             found.append(f"more stock than the sales leave: {story}")
-        elif quantity != int(item["booked"]):
+        elif quantity != int(item.get("booked", quantity)):
             found.append(f"the adjustments of {item['sku']} add up to {item['booked']} instead of {quantity}")
         if quantity < 0:
             found.append(f"stock below zero: {story}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -15,6 +16,7 @@ from holdfast_examples.jewelry_shop.binding.sales.books import Books
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
+_LEFT_IN_WORDS = re.compile(r"Available: \d+, Requested: 1\b")
 _SCARCE = 3  # pieces that a rush fights for, fewer than there are tills
 
 
@@ -45,11 +47,10 @@ class Rush(ConcurrentSales):
         """See ConcurrentSales."""
         found = []
         for answer in self._refused:
-            told = (answer.status, answer.told("code"), answer.told("requested"))
-            if told != (400, "insufficient_stock", 1) or answer.told("available") is None:
+            if answer.status != 400 or not _tells_what_is_left(answer):
                 found.append(f"a refusal was answered {answer.status}: {cause_of(answer)}")
         truth, shop, confirmed = shop_of(world).truth, self.store.shop.tenant_id, len(self.numbers)
-        sales, lines = truth.count("sales", shop), truth.count("sale_items", shop)
+        sales, lines = (truth.count(table, shop, self.piece.id) for table in ("sales", "sale_items"))
         if sales != confirmed or lines != confirmed:
             found.append(f"{sales} sales with {lines} lines are stored, {confirmed} were confirmed")
         return found
@@ -57,6 +58,14 @@ class Rush(ConcurrentSales):
     @property
     def _refused(self) -> list[Answer]:
         return [answer for answer in self.answers if answer.status != 201]
+
+
+def _tells_what_is_left(answer: Answer) -> bool:
+    """In fields, or as the published shop does, in its sentence."""
+    if answer.told("code") is None:
+        return _LEFT_IN_WORDS.search(answer.text) is not None
+    told = (answer.told("code"), answer.told("requested"))
+    return told == ("insufficient_stock", 1) and answer.told("available") is not None
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +93,7 @@ def go_through_a_day(store: Store, tills: Tills) -> None:
     store.sell((plenty, 1), (scarce, _SCARCE + 1))
     store.till.sell(store.shop.terminal_id, [(plenty.id, 1000)])  # far above any stock
     for kind, quantity in (("ADD", 5), ("DEDUCT", 2), ("SET", 30)):
-        expect(store.owner.adjust(plenty.id, kind, quantity), answered(200), "A correction of stock was refused")
+        store.correct(plenty, kind, quantity)
     expect(store.sell((plenty, 1)), answered(201), "A sale after the corrections was refused")
 
 

@@ -104,7 +104,7 @@ def is_found_within(seconds: float) -> ComplaintMatcher[Search]:
 def found_by_colleague(adding: Adding) -> Search:
     """A colleague looks in the stock list, on the ring's own page and in the search of the till."""
     expect(adding.answer, answered(201), "The ring was not taken into stock")
-    item, till = str(adding.answer.told("id")), adding.store.till
+    item, till = adding.store.id_of(adding.sent, adding.answer), adding.store.till
     ways = {**_searches(str(adding.sent["sku"])), "own page": f"/api/inventory/items/{item}/"}
     found, slowest = [], 0.0
     for name, path in ways.items():
@@ -121,11 +121,12 @@ def _piece_differences(sent: Mapping[str, Any], item: str, answer: Answer) -> li
     matching = [row for row in rows if str(row["id"]) == item]
     if len(matching) != 1 or len(rows) != 1:
         return [f"the piece occurs {len(matching)} times among {len(rows)}"]
-    return differences(sent, matching[0], _VALUES)
+    at_till = answer.path.startswith("/api/pos/") and "cost_price" not in matching[0]  # it need not tell that
+    return differences(sent, matching[0], [name for name in _VALUES if not (at_till and name == "cost_price")])
 
 
 def stored_piece(system: JewelryShop, adding: Adding) -> Compared:
     """The row of a new piece has the values that were sent."""
-    rows = system.truth.item(str(adding.answer.told("id")))
+    rows = system.truth.item(adding.store.id_of(adding.sent, adding.answer))
     found = differences(adding.sent, rows[0], _VALUES) if len(rows) == 1 else [f"{len(rows)} rows"]
     return Compared("the ring", found)

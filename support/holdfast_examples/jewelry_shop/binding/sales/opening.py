@@ -40,7 +40,7 @@ class Opening:
 
 def create(world: World, company: str) -> None:
     """One attempt to open a shop under a short name of its own."""
-    world.things.put(Opening(*shop_of(world).shops.request(company)))
+    world.things.put(Opening(*shop_of(world).request_shop(company)))
 
 
 def open_second(system: JewelryShop, company: str, first: OpenShop) -> Attempt:

@@ -15,7 +15,7 @@ from holdfast.clients.http import Answer
 from holdfast.clients.sql import Row
 from holdfast.scenario.comparison import differences
 from holdfast_examples.common.binding.sales import PricedSale
-from holdfast_examples.jewelry_shop.binding.api import order
+from holdfast_examples.jewelry_shop.binding.api import order, spelt_alike
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -127,7 +127,7 @@ def price_and_sell(
 def _told(place: str, priced: Priced, answer: Answer, status: int, tax: str) -> list[str]:
     if answer.status != status or not isinstance(answer.body, dict):
         return [f"{place}: answered {answer.status}: {cause_of(answer)}"]
-    return _wrong(place, priced, answer.body, tax)
+    return _wrong(place, priced, spelt_alike(answer.body, discount_amount="discount"), tax)
 
 
 def _wrong(place: str, priced: Priced, told: Mapping[str, object], tax: str) -> list[str]:

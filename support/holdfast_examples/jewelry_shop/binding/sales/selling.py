@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
@@ -19,6 +18,7 @@ from holdfast.scenario.comparison import Compared, differences
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.sales import Remaining, Sale, leaves
+from holdfast_examples.jewelry_shop.binding.api import spelt_alike
 from holdfast_examples.jewelry_shop.binding.sales import visibility
 from holdfast_examples.jewelry_shop.binding.sales.visibility import ReplicaVisibility
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
@@ -91,7 +91,7 @@ def rings_left(world: World) -> Remaining:
 
 def stored_sale(system: JewelryShop, selling: Selling) -> Compared:
     """Sale and lines are stored exactly once and equal what the customer was told, field by field."""
-    told = selling.answer.body
+    told = spelt_alike(selling.answer.body, discount_amount="discount")
     rows, lines = system.truth.sale(told["id"]), system.truth.lines(told["id"])
     if len(rows) != 1 or len(lines) != len(told["items"]):
         return Compared("the sale", [f"confirmed sale is stored {len(rows)} times, with {len(lines)} lines"])
@@ -135,13 +135,13 @@ class WorkingDay:
         return f"{self.seconds:.1f} s, {self.remaining}"
 
 
-def go_through_working_day(
-    system: JewelryShop, company: str, clock: Callable[[], float] = time.monotonic
-) -> WorkingDay:
+def go_through_working_day(system: JewelryShop, company: str, clock: Callable[[], float] | None = None) -> WorkingDay:
     """Opens a shop, signs in, takes goods into stock, sells one and reads it back, all under the public name.
 
     Raises Broken with the shop's own cause at the first thing that is refused.
     """
+    system.demand_new_shops()
+    clock = clock or system.busy_seconds
     started = clock()
     store = system.open_store(company)
     piece = store.stock("RING", "750.00", 10)  # ten pieces: what the journey promises to bring down to nine

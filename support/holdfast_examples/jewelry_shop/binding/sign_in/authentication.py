@@ -122,6 +122,8 @@ def pretend(world: World, what: str) -> Attempt:
 
 def sign_in_with(system: JewelryShop, store: Store, what: str) -> Attempt:
     """One attempt to sign in as the owner, with something wrong."""
+    if "colleague" in what:
+        store.person("employee")  # skips where there is none
     changes = watch(system.truth, store.shop.tenant_id, _CULPRIT)
     answer = system.way.send("POST", SIGN_IN, _CREDENTIALS[what](store.shop))
     return Attempt(f"Signing in with {what}", [Tried(f"sign-in with {what}", answer)], changes)

@@ -12,7 +12,7 @@ from holdfast.clients.answers import answered, answered_within, cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared, differences, has_no_differences
 from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
+from holdfast_examples.jewelry_shop.binding.api import Person, Visitor, spelt_alike
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -41,9 +41,7 @@ class SignIn:
 def person_of(world: World, role: str) -> Person:
     """The platform administrator, who is there without a shop, or somebody of the scenario's shop."""
     if role == ADMINISTRATOR:
-        system = shop_of(world)
-        credential = system.own.platform_admin
-        return Person(credential.user, system.secret(credential.secret), "PLATFORM_ADMIN")
+        return shop_of(world).administrator()
     return world.things.get(Store).person(role)
 
 
@@ -81,8 +79,9 @@ def recognised(system: JewelryShop, sign_in: SignIn) -> Compared:
     profile = system.shops.session(sign_in.person).profile()
     if profile.status != 200 or not isinstance(profile.body, dict):
         return Compared("who was recognised", [*found, f"the profile page: {cause_of(profile)}"])
-    found += [f"profile page: {text}" for text in differences(wanted, profile.body, list(wanted))]
-    found += [f"profile page: {text}" for text in differences(user, profile.body, ["branch_id"])]
+    shown = spelt_alike(profile.body, tenant_id="tenant", branch_id="branch")
+    found += [f"profile page: {text}" for text in differences(wanted, shown, list(wanted))]
+    found += [f"profile page: {text}" for text in differences(user, shown, ["branch_id"])]
     return Compared("who was recognised", found)
 
 

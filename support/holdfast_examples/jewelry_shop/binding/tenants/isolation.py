@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from itertools import islice
 from typing import Any
 
 from holdfast.base.expect import expect
@@ -13,20 +14,20 @@ from holdfast.clients.sql import Row
 from holdfast.scenario.refusals import Attempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
-from holdfast_examples.jewelry_shop.binding.store import Store
+from holdfast_examples.jewelry_shop.binding.store import Store, unique
 
 # Both shops use the same words, so that a search without a fence finds the other's goods, too.
-_WORD = "RING"
 _LOOKS: Mapping[str, str] = {
     "/api/inventory/items/": "inventory_items",
-    f"/api/inventory/items/?search={_WORD}": "inventory_items",
-    f"/api/pos/search/products/?q={_WORD}": "inventory_items",
+    "/api/inventory/items/?search={word}": "inventory_items",
+    "/api/pos/search/products/?q={word}": "inventory_items",
     "/api/inventory/categories/": "inventory_categories",
     "/api/branches/": "branches",
     "/api/terminals/": "sales_terminals",
     "/api/pos/terminals/": "sales_terminals",
     "/api/sales/": "sales",
 }
+_SAMPLE = 50  # rows of a list of an existing shop, which may have thousands
 _FENCES = """
 SELECT c.relname AS name, c.relrowsecurity AS enabled, c.relforcerowsecurity AS forced,
        (SELECT count(*) FROM pg_policies p WHERE p.schemaname = 'public' AND p.tablename = c.relname
@@ -44,9 +45,9 @@ _ROLE = "SELECT rolsuper AS superuser, rolbypassrls AS bypasses FROM pg_roles WH
 def busy_store(system: JewelryShop, company_name: str) -> Store:
     """A shop with two branches, two pieces of jewellery and a sale."""
     store = system.open_store(company_name)
-    expect(store.owner.add_branch("Station"), answered(201), "A shop cannot open a second branch")
-    ring = store.stock(_WORD, "750.00", 10)
-    store.stock(f"{_WORD}-BAND", "120.00", 5)
+    expect(store.owner.add_branch(unique("Station")), answered(201), "A shop cannot open a second branch")
+    ring = store.stock(system.word, "750.00", 10)
+    store.stock(f"{system.word}-BAND", "120.00", 5)
     expect(store.sell((ring, 1)), answered(201), "A shop cannot sell its goods")
     return store
 
@@ -81,18 +82,17 @@ class Sights:
 
 def look_through_everything(system: JewelryShop, stores: Sequence[Store]) -> Sights:
     """Every list and search of every shop. Raises Unknown when one cannot be read."""
-    return Sights(
-        [
-            Look(
-                store.shop.company_name,
-                path,
-                frozenset(str(row["id"]) for row in store.owner.rows(path)),
-                frozenset(system.truth.ids(table, store.shop.tenant_id)),
-            )
-            for store in stores
-            for path, table in _LOOKS.items()
-        ]
-    )
+    return Sights([_look(system, store, path, table) for store in stores for path, table in _LOOKS.items()])
+
+
+def _look(system: JewelryShop, store: Store, pattern: str, table: str) -> Look:
+    """Of an existing shop a search must find the scenario's goods, and a list must begin with rows of its own."""
+    path, existing = pattern.format(word=system.word), store.shop.existing
+    rows = islice(store.owner.each_row(path), _SAMPLE) if existing else store.owner.rows(path)
+    seen, own = frozenset(str(row["id"]) for row in rows), frozenset(system.truth.ids(table, store.shop.tenant_id))
+    if existing:
+        own &= seen if path == pattern else {piece.id for piece in store.pieces}
+    return Look(store.shop.company_name, path, seen, own)
 
 
 def show_each_its_own() -> ComplaintMatcher[Sights]:
@@ -117,7 +117,7 @@ class RowSecurity:
 def look_up_access_rules(world: World) -> RowSecurity:
     """Reads the guards from the leading member's own catalogue."""
     system = shop_of(world)
-    role = system.configured(f"{system.own.settings}/POSTGRES_USER")
+    role = system.configured(f"{system.own.settings}/{system.own.role_setting}")
     return RowSecurity(system.truth.ask(_FENCES), role, system.truth.ask(_ROLE, [role]))
 
 
@@ -166,7 +166,7 @@ def stored_about(system: JewelryShop, victim: Store) -> Mapping[str, Any]:
     lines = "SELECT * FROM sale_items WHERE inventory_item_id = %s ORDER BY id"
     return {
         "piece": system.truth.item(piece),
-        "adjustments": system.truth.ask(adjustments, [piece]),
+        "adjustments": system.truth.ask(adjustments, [piece]) if system.own.stock_history else [],
         "lines": system.truth.ask(lines, [piece]),
     }
 

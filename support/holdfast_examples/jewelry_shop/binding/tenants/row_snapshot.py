@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.base.waiting import Unknown
-from holdfast_examples.jewelry_shop.binding.stored_rows import Truth
+from holdfast_examples.jewelry_shop.binding.stored_rows import THROUGH_PARENT, Truth, of_shop
 
 # Every table with rows of shops, whatever there will be one day.
 _TABLES = """
@@ -39,12 +39,13 @@ class RowSnapshot:
 
 def read_snapshot(truth: Truth, tenant: str) -> RowSnapshot:
     """Every row of a shop, read by one question and so at one moment. Raises Unknown when there is no such table."""
-    names = [str(row["name"]) for row in truth.ask(_TABLES)]
-    names = [name for name in names if name not in _WITHOUT_MEANING]
-    if not names:
+    marked = {str(row["name"]) for row in truth.ask(_TABLES)} - {*_WITHOUT_MEANING, *truth.unread}
+    if not marked:
         raise Unknown("the database shows no table with rows of shops")
+    names = sorted({*marked, *THROUGH_PARENT})
+    where = {name: "tenant_id = %s" if name in marked else of_shop(name) for name in names}
     # The names come from the database's own catalogue, quoted by it; the id is a parameter.
-    parts = [f"SELECT '{name}' AS name, to_jsonb(x)::text AS row FROM {name} x WHERE tenant_id = %s" for name in names]  # noqa: S608
+    parts = [f"SELECT '{name}' AS name, to_jsonb(x)::text AS row FROM {name} x WHERE {where[name]}" for name in names]  # noqa: S608
     found: dict[str, dict[str, Mapping[str, Any]]] = {name: {} for name in names}
     for stored in truth.ask(" UNION ALL ".join(parts), [tenant] * len(names)):
         row = json.loads(str(stored["row"]))

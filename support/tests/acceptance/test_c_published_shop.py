@@ -1,0 +1,86 @@
+"""The shop's promises with nothing that the published shop lacks: the example's own doors are really shut."""
+
+from __future__ import annotations
+
+import json
+import secrets
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+import yaml
+
+from holdfast.base.paths import project_dir
+from holdfast.base.progress import Steps
+from holdfast.clusters import choice, kubectl, systems
+from holdfast.clusters.sabotage import Saboteur, catalogue
+from holdfast.report.verdict import read_results
+from holdfast_examples.jewelry_shop.binding.shops import description, new_people
+from support.tests.acceptance.conftest import HOLDFAST, Ran, Run, ask_database
+
+pytestmark = pytest.mark.acceptance
+SHOP = systems.System("jewelry-shop")
+SHUT = catalogue(SHOP)["JS-H-15"]
+PUBLISHED = project_dir() / SHUT.profile
+
+
+def in_the_shop(*words: str, stdin: str | None = None) -> str:
+    return kubectl.run(choice.own_platform(), ["--namespace", SHOP.namespace, *words], stdin=stdin)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _doors_shut(run: Run) -> Iterator[None]:
+    if "jewelry-shop-db-0" not in in_the_shop("get", "pods"):
+        assert run(HOLDFAST, "up", "--system", SHOP.name).code == 0
+    saboteur = Saboteur(SHOP, choice.own_platform(), Steps())
+    saboteur.apply(SHUT)
+    yield
+    saboteur.remove(SHUT)
+
+
+def passing(run: Run, profile: Path, tags: str, *more: str) -> tuple[Ran, set[str]]:
+    """A run, and the promises of which a scenario has passed."""
+    ran = run(HOLDFAST, "test", "--profile", str(profile), "--tags", tags, *more)
+    results = read_results(project_dir() / "reports" / "latest" / "results")
+    return ran, {promise for one in results if one.status == "passed" for promise in one.promises}
+
+
+def test_the_doors_are_shut(run: Run) -> None:
+    ran, _ = passing(run, SHOP.folder / "profile.yaml", "@JS-205")
+    assert ran.code == 1
+    assert "/api/platform/shops/ was answered 404" in ran.text
+    rights = "has_table_privilege('jewelry_tester', name, 'SELECT')"
+    tables = "'{stock_adjustments,jobs,job_lines,receipts,gold_prices,probe.ledger,sales}'::text[]"
+    assert ask_database(run, f"SELECT string_agg(name, ',') FROM unnest({tables}) name WHERE {rights}") == "sales"
+
+
+def test_shops_made_by_a_command_sell_also_while_the_database_fails_over(run: Run) -> None:
+    kept = {"JS-202", "JS-204", "JS-206", "JS-301", "JS-352", "JS-354", "JS-507"}
+    ran, passed = passing(run, PUBLISHED, " or ".join(f"@{one}" for one in (*kept, "JS-304")))
+    assert ran.code == 0, ran.trouble
+    assert kept <= passed
+    assert "JS-304" not in passed
+    assert "(profile key own.platform_api)" in ran.text
+
+
+def test_existing_shops_serve_one_scenario_after_the_other(run: Run, tmp_path: Path) -> None:
+    profile, passwords, shops = yaml.safe_load(PUBLISHED.read_text()), {}, []
+    command = profile["own"].pop("open_shop")
+    for slug in (f"e2e-existing-{secrets.token_hex(3)}" for _ in range(2)):
+        people = dict(zip(("owner", "salesperson"), new_people(slug), strict=True))
+        line = json.dumps(description("Kept for tests", slug, *people.values()))
+        in_the_shop("exec", "-i", "deployment/django", "--", *command, stdin=f"{line}\n")
+        passwords |= {one.username: one.password for one in people.values()}
+        shops.append({who: {"user": one.username, "secret": f"tests/{one.username}"} for who, one in people.items()})
+    profile["own"]["shops"] = shops
+    (file := tmp_path / "existing.yaml").write_text(yaml.safe_dump(profile))
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "tests"}, "stringData": passwords}
+    in_the_shop("apply", "-f", "-", stdin=json.dumps(secret))
+    kept = {"JS-203", "JS-204", "JS-206", "JS-301", "JS-302", "JS-352", "JS-353", "JS-354", "JS-507"}
+    try:
+        ran, passed = passing(run, file, " or ".join(f"@{one}" for one in (*kept, "JS-207")))
+    finally:
+        in_the_shop("delete", "secret", "tests")
+    assert ran.code == 0, ran.trouble
+    assert kept <= passed
+    assert "needs a new shop" in ran.text
