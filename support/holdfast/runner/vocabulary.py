@@ -262,7 +262,7 @@ def register(scope: Scope | None = None) -> None:
         behave.register_type(**{kind: _one_of(own.pop(""), own)})
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
-    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Who=_who)
+    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_who)
     behave.register_type(Action=parse.with_pattern(doing.pattern(scope.profiles))(lambda text: text))
 
 

@@ -20,3 +20,28 @@ web:
     page: /pages/welcome/   # read from the database at every request
     contains: Welcome
     workloads: [server]
+    uses: [pages, sessions]
+    actions:
+      signs in:
+        submit: /admin/login/?next=/admin/
+        form: {username: admin, password: "{secret:django-admin/password}"}
+      publishes the page "{title}":
+        submit: /admin/flatpages/flatpage/add/
+        form: {url: "/{id}/", title: "{title}", content: "{text}", sites: 1}
+        values: {text: Open as usual.}
+        expect: {headers: {Location: /admin/flatpages/flatpage/}}
+        confirmed_by: finds the page in the list
+        undone_by: deletes all new pages
+      finds the page in the list:
+        get: /admin/flatpages/flatpage/?q={id}
+        expect: {contains: [">/{id}/</a>", ">{title}</td>"]}
+      deletes all new pages:
+        submit: /admin/flatpages/flatpage/?q={prefix}
+        form: {action: delete_selected, select_across: 1, _selected_action: 0, post: "yes"}
+      reads the page:
+        get: /pages/{id}/
+        expect: {contains: ["<title>{title}</title>", "{text}"]}
+      is asked to sign in for the list of pages:
+        get: /admin/flatpages/flatpage/
+        expect: {status: 302, headers: {Location: /admin/login/}}
+    journey: {first: signs in, again: publishes the page "News"}
