@@ -31,14 +31,6 @@ def _text(given: object) -> object:
     return str(given) if type(given) in (int, float) else given
 
 
-def _quoted(given: Any) -> Any:
-    """Refuses a placeholder that has lost its quotes, wherever it stands."""
-    _text(given)
-    for one in given.values() if isinstance(given, dict) else given if isinstance(given, list) else ():
-        _quoted(one)
-    return given
-
-
 def _fields(given: Any) -> Any:
     """A checkbox or a query takes true and false as words, and nothing as empty."""
     if not isinstance(given, dict):
@@ -86,6 +78,7 @@ def _compared(wanted: Any) -> Any:
     if not isinstance(wanted, dict):
         return wanted
     if not wanted or wanted.keys() - set(COMPARISONS):
+        _text(wanted)
         raise ValueError(f"write a value, or a mapping of {', '.join(COMPARISONS)}; an object goes below equals")
     if "matches" in wanted:
         _regex(str(wanted["matches"]))
@@ -117,7 +110,7 @@ class Expect(Section):
     """a text, or a list of texts, that the answer has"""
     lacks: Annotated[list[Words], BeforeValidator(_listed)] = []
     """a text, or a list of texts, that it does not have"""
-    json: dict[Path, Annotated[Any, BeforeValidator(_quoted), AfterValidator(_compared)]] = {}  # type: ignore[assignment]
+    json: dict[Path, Annotated[Any, AfterValidator(_compared)]] = {}  # type: ignore[assignment]
     """JSONPath -> the value there, or a comparison such as {at_least: 1}"""
     headers: Headers = {}
     """header -> a text that it has"""
@@ -173,7 +166,7 @@ class Action(Section):
     """the parameters behind the ? of the path"""
     headers: Headers = {}
     """headers of this request"""
-    json: Annotated[Any, BeforeValidator(_quoted)] | None = None  # type: ignore[assignment]
+    json: Any | None = None  # type: ignore[assignment]
     """what is sent as JSON"""
     form: Fields = {}
     """what is sent as a form: field -> a value or a list"""
@@ -193,7 +186,7 @@ class Action(Section):
     """seconds for which the request is repeated until its answer is as expected"""
     timeout_s: float = Field(default=10, gt=0, le=120)
     """seconds in which each answer must have come"""
-    values: dict[ValueName, Annotated[Any, BeforeValidator(_quoted)]] = {}
+    values: dict[ValueName, Any] = {}
     """name -> its value, unless the sentence or a column of the step's table gives another"""
     confirmed_by: Text = ""
     """the action, as a sentence, that finds again what this one has written; makes it a write of the ledger"""
@@ -226,9 +219,10 @@ class Action(Section):
 
     @property
     def signs_in(self) -> bool:
-        """Whether it gives a customer credentials: it sets lasting headers, or posts a secret and writes nothing."""
+        """Whether it gives a customer credentials: it sets lasting headers, or sends a password and writes nothing."""
         sent = placeholders([self.json, self.form, self.text])
-        return bool(self.then_send or self.basic or (not self.creates and any(":" in name for name in sent)))
+        proves = self.basic or any(":" in name for name in sent)
+        return any(self.then_send.values()) or bool(proves and not self.creates)
 
 
 def placeholders(part: Any) -> Iterator[str]:

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 from pydantic import Field, field_validator, model_validator
 
 from holdfast.profiles import sentences
-from holdfast.profiles.actions import PLACEHOLDER, Action, Sentences
+from holdfast.profiles.actions import Action, Sentences
 from holdfast.profiles.section import Section
 from holdfast.profiles.values import NameOrEmpty
 
@@ -49,16 +49,22 @@ class Write(Section):
 
         def templated(text: str, name: str = "id") -> str:
             """Only {id} stands for something here."""
-            return PLACEHOLDER.sub(lambda one: f"{{{name}}}" if one[1] == "id" else f"{{{one[0]}}}", text)
+            return f"{{{name}}}".join(one.replace("{", "{brace}") for one in text.split("{id}"))
 
-        known_as = "given" if self.id else "id"
-        write = {"post": templated(self.path), "method": self.method, "expect": {"status": [*_DONE]}}
-        write |= {"json": json.loads(templated(json.dumps(self.body, default=str))), "confirmed_by": "finds it again"}
+        def at(verb: str, path: str) -> dict[str, Any]:
+            """A name that the website has given is not escaped: it may have slashes."""
+            page = {"values": {"page": templated(path, "given")}, verb: "{page}"}
+            return page if self.id else {verb: templated(path)}
+
+        write: dict[str, Any] = {"post": templated(self.path), "method": self.method, "expect": {"status": [*_DONE]}}
+        write |= {"text": templated(json.dumps(self.body, default=str)), "values": {"brace": "{"}}
+        write |= {"headers": {"Content-Type": "application/json"}, "confirmed_by": "finds it again"}
         if self.id:
-            write["keep"] = {known_as: "$" + "".join(f"[{json.dumps(key)}]" for key in self.id.split("."))}
-        found = {_WRITES: write, "finds it again": {"get": templated(self.read, known_as), "expect": {"status": 200}}}
+            keys = (json.dumps(key).replace("{", r"\u007b") for key in self.id.split("."))
+            write["keep"] = {"given": "$" + "".join(f"[{key}]" for key in keys)}
+        found = {_WRITES: write, "finds it again": at("get", self.read) | {"expect": {"status": 200}}}
         if self.remove:
-            write["undone_by"], found["removes it"] = "removes it", {"delete": templated(self.remove, known_as)}
+            write["undone_by"], found["removes it"] = "removes it", at("delete", self.remove)
         return {name: Action.model_validate(one) for name, one in found.items()}
 
 

@@ -1,123 +1,187 @@
-"""What a website confirms is found again through the website itself, and one that loses or doubles it is caught."""
+"""The short form `write`: what a website confirms is found again, and one that loses or doubles it is caught."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from holdfast.base.waiting import Unknown, mismatch
-from holdfast.observer.agent.ledger_ids import note
-from holdfast.observer.attempts import Attempt, Outcome
-from holdfast.observer.ledger import LedgerVerdict, compare
+from holdfast.observer.ledger import LedgerVerdict
 from holdfast.profiles.website import Write
-from holdfast.scenario.installation import InClusterClient
-from holdfast.web import read_back
-from holdfast.web.read_back import Written, is_all_there, try_out
-from support.tests.fakes.notes_fake import Notes
+from holdfast.web.read_back import is_all_there
+from support.tests.journeys.lab import Lab, Scenario, laboratory
+from support.tests.journeys.shop import Asked, Told
 
-LEDGER = "r7-ab12cd"
-BY_NAME = Write(path="/notes", body={"key": "{id}"}, read="/notes/{id}", remove="/notes/{id}")
-IN_LIST = Write(path="/notes", body={"key": "{id}"}, read="/notes")
-BY_NUMBER = Write(path="/notes", body={"key": "{id}"}, id="note.number", read="/numbers/{id}")
-WRITES = 500
-
-
-@pytest.fixture(autouse=True)
-def _short_waits(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(read_back, "_SHOWN_S", 0.05)
+BY_NAME = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}", "remove": "/notes/{id}"}
+IN_LIST = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes"}
+BY_NUMBER = {"path": "/notes", "body": {"key": "{id}"}, "id": "note.number", "read": "/numbers/{id}"}
+BY_PATH = {**BY_NUMBER, "id": "note.path", "read": "/{id}"}
+FEW = 5
 
 
-def way(notes: Any) -> InClusterClient:
-    return InClusterClient(notes, "http://notes.home:8000", "notes:8000", "r7")
+@dataclass
+class Notes:
+    lab: Lab
+    notes: list[str] = field(default_factory=list)
+    echo: str = ""  # what a page says of a name that nobody has written; empty: there is no such page
+    confirms: int = 201
+    broken: str = "nothing"  # the end of the paths that are not served
+
+    def __call__(self, asked: Asked) -> Told | None:
+        name = asked.path.removeprefix("/notes").strip("/")
+        if asked.path.endswith(self.broken):
+            return Told(503, "upstream connect error")
+        if asked.method in ("POST", "PUT"):
+            self.notes.append(name or asked.json["key"])
+            return Told(self.confirms, {"note": {"number": len(self.notes), "path": f"numbers/{len(self.notes)}"}})
+        if asked.method == "DELETE":
+            self.notes = [one for one in self.notes if one != name]
+            return Told(204)
+        if asked.path.startswith("/numbers/"):
+            return Told(200 if int(asked.path.removeprefix("/numbers/")) <= len(self.notes) else 404, "7 of 7")
+        return self._page(name) if asked.path.startswith("/notes") else None
+
+    def _page(self, name: str) -> Told:
+        found = [one for one in self.notes if name in ("", one)]
+        return Told(200, f"{self.echo.format(name)} {found}") if found or self.echo else Told(404, f"no note {name}")
+
+    def written(self, write: dict[str, Any]) -> Scenario:
+        scenario = self.lab.scenario(write=write)
+        scenario.comes("writing")
+        scenario.served(FEW)
+        scenario.served(FEW)
+        return scenario
 
 
-def write(kept: Written, number: int = WRITES, outcome: Outcome = "ok") -> list[Attempt]:
-    """So many attempts as the observer makes them, all of which reach the website."""
-    found = []
-    spec = kept.probe("writes", 10).spec()
-    for seq in range(number):
-        body = {"key": spec["body"]["key"].replace("{seq}", f"{seq:06d}")}
-        answer = kept.way.send("POST", "/notes", body)
-        facts = {"id": str(answer.told(spec["told"]["id"]))} if spec["told"] else {}
-        proof = note(LEDGER, "writes", seq).checksum
-        found.append(Attempt("writes", seq, seq, seq, seq + 0.1, outcome, checksum=proof, facts=facts))
-    return found
+@pytest.fixture
+def notes(tmp_path: Path) -> Iterator[Notes]:
+    with laboratory(tmp_path) as lab:
+        lab.shop.hook = found = Notes(lab)
+        yield found
 
 
-def seen(kept: Written, attempts: list[Attempt]) -> LedgerVerdict:
-    return compare(attempts, kept.rows(attempts), "the website", WRITES / 2)
+def told(seen: LedgerVerdict) -> str:
+    return mismatch(is_all_there(FEW), seen)
 
 
-@pytest.mark.parametrize("template", [BY_NAME, IN_LIST, BY_NUMBER])
+@pytest.mark.parametrize("write", [BY_NAME, IN_LIST, BY_NUMBER, BY_PATH])
 @pytest.mark.parametrize("echo", ["", "You asked for {}."])
-def test_everything_is_found_once_whatever_else_a_page_says(template: Write, echo: str) -> None:
-    notes = Notes()
+def test_everything_is_found_once_whatever_else_a_page_says(notes: Notes, write: dict[str, Any], echo: str) -> None:
     notes.echo = echo
-    kept = try_out(way(notes), template, LEDGER)
-    attempts = write(kept)
-    assert is_all_there().matches(seen(kept, attempts)), mismatch(is_all_there(), seen(kept, attempts))
+    seen = notes.written(write).ledger()
+    assert is_all_there(FEW).matches(seen), told(seen)
+    assert seen.stored == len(notes.notes) - 1  # the first was the trial
 
 
-@pytest.mark.parametrize("template", [BY_NAME, IN_LIST])
-def test_what_is_lost_or_doubled_is_told(template: Write) -> None:
-    notes = Notes()
-    kept = try_out(way(notes), template, LEDGER)
-    attempts = write(kept)
-    notes.notes.append(notes.notes[-1])
-    assert "1 duplicated (writes-000499)" in mismatch(is_all_there(), seen(kept, attempts))
-    del notes.notes[1:21]  # the first is the one that was tried out
-    told = mismatch(is_all_there(), seen(kept, attempts))
-    assert told.startswith("acknowledged writes are missing: 20")
+@pytest.mark.parametrize("write", [BY_NAME, IN_LIST])
+def test_what_is_lost_or_doubled_is_told(notes: Notes, write: dict[str, Any]) -> None:
+    scenario = notes.written(write)
+    scenario.ledger()
+    notes.notes.append(next(one for one in notes.notes if one[10:16] == "000007"))
+    assert "1 duplicated (writes-000007)" in told(scenario.ledger())
+    notes.notes = [one for one in notes.notes if one[10:16] > "000003"]
+    assert told(scenario.ledger()).startswith("acknowledged writes are missing: 4")
 
 
-def test_what_was_surely_refused_must_not_be_there() -> None:
-    kept = try_out(way(Notes()), BY_NAME, LEDGER)
-    assert "phantom" in mismatch(is_all_there(), seen(kept, [*write(kept, 1, "fail")]))
+def test_a_loss_is_told_where_the_website_gives_the_names(notes: Notes) -> None:
+    scenario = notes.written(BY_NUMBER)
+    scenario.ledger()
+    del notes.notes[-2:]
+    assert len(scenario.ledger().lost) == 2
 
 
-def test_too_few_say_nothing() -> None:
-    kept = try_out(way(Notes()), BY_NAME, LEDGER)
+def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
+    scenario = notes.written(BY_NAME)
+    notes.confirms = 409
+    scenario.tried(1)
+    seen = scenario.ledger()
+    assert seen.phantom
+    assert f"{len(seen.phantom)} phantom" in told(seen)
+
+
+def test_too_few_say_nothing(notes: Notes) -> None:
     with pytest.raises(Unknown, match="too few confirmed writes"):
-        is_all_there().matches(seen(kept, write(kept, 20)))
+        is_all_there(10_000).matches(notes.written(BY_NAME).ledger())
 
 
-def test_a_page_that_says_the_same_of_what_nobody_has_written_proves_nothing() -> None:
-    notes, blind = Notes(), Write(path="/notes", body={"key": "{id}"}, read="/start")
+def test_a_page_that_says_the_same_of_what_nobody_has_written_proves_nothing(notes: Notes) -> None:
     with pytest.raises(Unknown, match="shows it as often as a name that was never written"):
-        try_out(way(notes), blind, LEDGER)
+        notes.written({**IN_LIST, "read": "/"})
 
 
-def test_a_website_that_cannot_be_written_to_or_read_is_not_judged() -> None:
-    notes = Notes()
-    notes.broken = lambda _: True
-    with pytest.raises(Unknown, match="a write fails before any fault is injected"):
-        try_out(way(notes), BY_NAME, LEDGER)
-    notes.broken = lambda _: False
-    kept = try_out(way(notes), BY_NAME, LEDGER)
-    attempts = write(kept, 3)
-    notes.broken = lambda url: url.endswith("000001")
+def test_a_website_that_cannot_be_written_to_or_read_is_not_judged(notes: Notes) -> None:
+    notes.broken = "/notes"
+    with pytest.raises(Unknown, match="fails before any fault is injected"):
+        notes.written(BY_NAME)
+    notes.broken = "nothing"
+    scenario = notes.written(BY_NAME)
+    notes.broken = notes.notes[2]
     with pytest.raises(Unknown, match="could not be read"):
-        seen(kept, attempts)
+        scenario.ledger()
 
 
-def test_everything_can_be_removed_again() -> None:
-    notes = Notes()
-    kept = try_out(way(notes), BY_NAME, LEDGER)
-    kept.remove(write(kept, 3))
+def test_everything_is_removed_again(notes: Notes) -> None:
+    assert notes.written(BY_NAME).ends() == []
     assert notes.notes == []
-    notes.broken = lambda _: True
-    with pytest.raises(Unknown, match="2 written records could not be deleted"):
-        kept.remove(write(kept, 1))
+
+
+def test_what_cannot_be_removed_is_counted(notes: Notes) -> None:
+    scenario = notes.written(BY_NAME)
+    scenario.ledger()
+    notes.broken = ""
+    (error,) = scenario.ends()
+    assert error.startswith(f"{len(notes.notes)} written records could not be deleted")
+
+
+def test_what_a_website_refuses_to_remove_side_by_side_is_asked_for_again(notes: Notes) -> None:
+    scenario, refused = notes.written(BY_NAME), set[str]()
+
+    def busy(asked: Asked) -> Told | None:
+        if asked.method != "DELETE" or asked.path in refused:
+            return notes(asked)
+        refused.add(asked.path)
+        return Told(409)
+
+    notes.lab.shop.hook = busy
+    assert (scenario.ends(), notes.notes) == ([], [])
 
 
 @pytest.mark.parametrize(
-    ("change", "told"),
+    "body",
+    [{}, {"id": None}, {"a": {"parent": None}}, {"t": "{other} {{x}} {env:HOME} {secret:a/{b}} {", "{uuid}": [1.5]}],
+)
+def test_only_id_stands_for_something(notes: Notes, body: dict[str, Any]) -> None:
+    notes.written({**BY_NAME, "method": "PUT", "path": "/notes/{id}", "body": body})
+    sent = next(one for one in notes.lab.shop.asked if one.method == "PUT")
+    assert (sent.json, sent.headers["content-type"]) == (body, "application/json")
+
+
+@pytest.mark.parametrize("name", ["id", "order.id", 'an order\'s "id"', "{x}", "0", "größe", "a..b"])
+def test_every_name_of_a_field_is_taken(notes: Notes, name: str) -> None:
+    def answer(asked: Asked) -> Told | None:
+        found: Any = notes(asked)
+        if asked.method != "POST":
+            return found  # type: ignore[no-any-return]
+        nested = found.body["note"]["number"]
+        for key in reversed(name.split(".")):
+            nested = {key: nested}
+        return Told(200, nested)
+
+    notes.lab.shop.hook = answer
+    assert notes.written({**BY_NUMBER, "id": name}).ledger().clean
+
+
+@pytest.mark.parametrize(
+    ("change", "said"),
     [
         ({"body": {}}, "could be known again"),
         ({"id": "order.id", "read": "/orders"}, r"read must have \{id\}"),
     ],
 )
-def test_a_template_by_which_nothing_can_be_found_is_refused(change: dict[str, Any], told: str) -> None:
-    with pytest.raises(ValueError, match=told):
+def test_a_template_by_which_nothing_can_be_found_is_refused(change: dict[str, Any], said: str) -> None:
+    with pytest.raises(ValueError, match=said):
         Write(**{"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}", **change})

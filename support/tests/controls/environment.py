@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from holdfast.runner import vocabulary
+from support.tests.controls.table_actions import PROFILE
 from support.tests.controls.world import ControlWorld
 
 vocabulary.register()
+vocabulary.register(replace(vocabulary.registered(), profiles=[*vocabulary.registered().profiles, PROFILE]))
 
 
 def before_scenario(context: Any, _: Any) -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from holdfast_examples.bud_stack.tests import controls as table_bud_stack
 from holdfast_examples.persys_cloud.tests import controls as persys_cloud
 from support.tests.controls import (
+    table_actions,
     table_attempts,
     table_background,
     table_baskets,
@@ -55,6 +56,7 @@ CONTROLS: dict[str, Control] = {
 }
 
 for _table in (
+    table_actions,
     table_attempts,
     table_background,
     table_journey,

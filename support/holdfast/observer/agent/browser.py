@@ -8,7 +8,7 @@ import json
 import re
 import secrets
 import time
-from collections.abc import Mapping, MutableMapping
+from collections.abc import Collection, Mapping, MutableMapping
 from dataclasses import dataclass, replace
 from email.utils import mktime_tz, parsedate_tz
 from typing import Any
@@ -70,7 +70,7 @@ class Browser:
         else:
             kind, body = _body(step, values)
             request = Request(step["method"], url, ({"content-type": kind} if kind else {}) | own, body)
-        return await self._fetch(request, step, follow=step["follow"])
+        return await self._fetch(request, step, follow=step["follow"], until=step["expect"]["status"])
 
     def jar(self, url: str) -> dict[str, str]:
         return self.cookies.setdefault(urlsplit(url).hostname or "", {})
@@ -78,11 +78,11 @@ class Browser:
     async def _filled_in(self, opening: Request, step: Mapping[str, Any], values: Values) -> Request:
         page, given = await self._fetch(opening, step, follow=True), _filled(step["form"], values)
         shown = page.status == 200 and (step["signs_in"] or not page.led_to_sign_in)
-        if not (form := page.page.form_with(given) if shown else None):
+        if not (form := page.page.form_with(given) if shown and (given or not page.led_away) else None):
             has = "; ".join(", ".join(sorted(one.names)) for one in page.page.forms if one.names)
             came = f"{urlsplit(page.url).path} with forms of {has}" if page.status == 200 and has else str(page)
             raise Wrong(f"a page with a form{' of ' if given else ''}{', '.join(given)}", came, page)
-        fields, url = form.fields | given, urljoin(page.url, form.action).partition("#")[0]
+        fields, url = form.filled(given), urljoin(page.url, form.action).partition("#")[0]
         origin = "://".join(urlsplit(page.url)[:2])
         headers = {"origin": origin, "referer": quote(page.url, _IN_A_URL), **opening.headers}
         if form.method != "POST":
@@ -90,19 +90,21 @@ class Browser:
         kind, body = _multipart(fields) if form.multipart else _form(fields)
         return Request("POST", url, {"content-type": kind, **headers}, body)
 
-    async def _fetch(self, request: Request, step: Mapping[str, Any], *, follow: bool) -> Answer:
-        answer, first = await self._send(request, step), urlsplit(request.url).netloc
+    async def _fetch(
+        self, request: Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
+    ) -> Answer:
+        answer, first = await self._send(request, step), urlsplit(request.url)
         for _ in range(_REDIRECTS):
-            if not (follow and answer.status in MOVED and answer.location) or answer.status in step["expect"]["status"]:
+            if not (follow and answer.status in MOVED and answer.location) or answer.status in until:
                 break
             led, url = answer.led_to_sign_in or answer.asks_to_sign_in, urljoin(answer.url, answer.location)
-            headers = request.headers if urlsplit(url).netloc == first else {"accept": _PAGES}
+            headers = request.headers if urlsplit(url).netloc == first.netloc else {"accept": _PAGES}
             if answer.status in (307, 308):
                 request = replace(request, url=url, headers=headers)
             else:
                 request = Request("GET", url, {name: one for name, one in headers.items() if name != "content-type"})
             answer = await self._send(request, step)
-            answer.led_to_sign_in = led
+            answer.led_to_sign_in, answer.led_away = led, urlsplit(url).path.rstrip("/") != first.path.rstrip("/")
         return answer
 
     def _is_home(self, url: str) -> bool:
@@ -116,7 +118,7 @@ class Browser:
         jar = self.jar(request.url)
         headers = {"accept": _ANYTHING, "host": there.netloc, **(self.headers if home else {})}
         headers |= {"cookie": "; ".join(f"{name}={value}" for name, value in jar.items())} if jar else {}
-        headers = {name: re.sub(r"[\r\n]", "", one) for name, one in (headers | dict(request.headers)).items() if one}
+        headers = {name: _in_a_header(one) for name, one in (headers | dict(request.headers)).items() if one}
         base = self.site["base"] if home else f"{there.scheme}://{there.netloc}"
         sent = Request(
             request.method, f"{base}{there.path}{'?' if there.query else ''}{there.query}", headers, request.body
@@ -147,6 +149,11 @@ class Browser:
 
 def _quoted(text: str) -> str:
     return quote(text, safe="")
+
+
+def _in_a_header(text: str) -> str:
+    """One line of UTF-8, as the characters that stand for its bytes."""
+    return re.sub(r"[\r\n]", "", text if max(text) <= "\xff" else text.encode().decode("latin-1"))
 
 
 def _filled(fields: Mapping[str, list[str]], values: Values) -> dict[str, list[str]]:

@@ -18,6 +18,7 @@ from .pages import Page
 from .web import Reply
 
 MOVED = (301, 302, 303, 307, 308)
+_OF_ALL = ("not", "at_least", "at_most")  # hold for all that a path finds; the others for one of them
 Values = Mapping[str, Any]
 Difference = tuple[str, str]  # what was expected, and what came
 
@@ -26,7 +27,8 @@ class Answer:
     """A reply to the request for this URL. `private`: it may hold credentials that nobody has named yet."""
 
     def __init__(self, url: str, reply: Reply, *, private: bool = False) -> None:
-        self.url, self.reply, self.status, self._private = url, reply, reply.status, private
+        self.url, self.reply, self.status, self.private = url, reply, reply.status, private
+        self.led_away = False  # whether redirects have led here from another path
         self.led_to_sign_in = False  # whether a redirect on the way here asked for that
 
     @cached_property
@@ -55,6 +57,11 @@ class Answer:
         here, back = urlsplit(self.url).path, parse_qsl(urlsplit(self.location).query)
         return self.status in MOVED and any(one.partition("?")[0].endswith(here) for _, one in back)
 
+    @property
+    def is_sign_in(self) -> bool:
+        """Whether a page that asks for a password has come, or is to come, in the place of what was asked for."""
+        return self.asks_to_sign_in or self.led_to_sign_in or (self.led_away and self.page.asks_for_password)
+
     def has(self, text: str) -> bool:
         """As it is, or as HTML or JSON write it."""
         if text in self.text or text in html.unescape(self.text):
@@ -63,7 +70,7 @@ class Answer:
 
     def at(self, path: str, values: Values) -> list[Any]:
         """What a JSONPath finds."""
-        query = templates.text(path, values, lambda one: json.dumps(one)[1:-1])
+        query = templates.text(path, values, lambda one: re.sub(r"[\"'\\\x00-\x1f]", _escaped, one))
         try:
             return list(jsonpath.findall(query, self.json)) if isinstance(self.json, dict | list) else []
         except jsonpath.JSONPathError:  # a value of another type than the path was written for
@@ -76,7 +83,7 @@ class Answer:
             return f"status {self.status}, a redirect to {self.location.partition('?')[0]}"
         is_page = self.text.lstrip().startswith("<")
         told = self.page.text if is_page else " ".join(self.text.split())
-        if self._private and self.status < 400 and not is_page:
+        if self.private and self.status < 400 and not is_page:
             told = f"JSON with the keys {', '.join(self.json)}" if isinstance(self.json, dict) else ""
         return f"status {self.status}: {told}" if told else f"status {self.status}"
 
@@ -93,6 +100,8 @@ def differences(answer: Answer, step: Mapping[str, Any], values: Values) -> Iter
         wanted, right = "a status from 200 to 299", 200 <= answer.status < 300
     if not right:
         yield wanted, str(answer)
+    if step["writes"] and answer.asks_to_sign_in and not step["signs_in"]:
+        yield "a redirect, as after something that was accepted", str(answer)
     if answer.led_to_sign_in and not (step["signs_in"] or expect["contains"] or step["keep"]):
         yield "the page that was asked for", f"a redirect to {urlsplit(answer.url).path}"
     for key, has in (("contains", True), ("lacks", False)):
@@ -110,20 +119,21 @@ def differences(answer: Answer, step: Mapping[str, Any], values: Values) -> Iter
 
 def _at_path(answer: Answer, path: str, wanted: Values, values: Values) -> Iterator[Difference]:
     found = answer.at(path, values)
-    is_list = len(found) == 1 and isinstance(found[0], list) and not re.search(r"[*?]|\.\.", path)
+    is_list = len(found) == 1 and isinstance(found[0], list | None) and not re.search(r"[*?]|\.\.", path)
     for how, template in wanted.items():
         value = (
             templates.text(str(template), values, re.escape) if how == "matches" else templates.tree(template, values)
         )
-        number = len(found[0]) if is_list else len(found)
+        number = len(found[0] or ()) if is_list else len(found)
         if not isinstance(answer.json, dict | list):
             right = False
         elif how in ("count", "exists"):
             right = _same(number, value) if how == "count" else bool(found) == value
         else:
-            right = bool(found) and (all if how == "not" else any)(_COMPARE[how](one, value) for one in found)
+            right = bool(found) and (all if how in _OF_ALL else any)(_COMPARE[how](one, value) for one in found)
         if not right:
-            there = ", ".join(map(_shown, found)) if found else f"nothing there; {answer}"
+            shown = "another value" if answer.private else ", ".join(map(_shown, found))
+            there = shown if found else f"nothing there; {answer}"
             yield f"{path} {how.replace('_', ' ')} {_shown(value)}", f"{number}" if how == "count" and found else there
 
 
@@ -136,10 +146,15 @@ def kept(answer: Answer, where: Mapping[str, str], values: Values, cookies: Mapp
         found = cookies.get(where["cookie"]) if where["cookie"] else answer.reply.headers.get(where["header"].lower())
     elif where["field"]:
         found = answer.page.named.get(where["field"])
-    if found is None or not where["regex"]:
-        return found
-    match = re.search(templates.text(where["regex"], values, re.escape), templates.as_text(found))
-    return match and match[1 if match.re.groups else 0]
+    if found is not None and where["regex"]:
+        match = re.search(templates.text(where["regex"], values, re.escape), templates.as_text(found))
+        found = match and match[1 if match.re.groups else 0]
+    return None if found == "" and not where["field"] else found  # or DELETE /orders/{order} would mean all orders
+
+
+def _escaped(character: re.Match[str]) -> str:
+    """For a text of a JSONPath, in either kind of quotes."""
+    return f"\\u{ord(character[0]):04x}" if character[0] in "\"'" else json.dumps(character[0])[1:-1]
 
 
 def _shown(value: Any) -> str:
@@ -156,7 +171,9 @@ def _number(value: Any) -> Decimal | None:
 
 
 def _same(found: Any, wanted: Any) -> bool:
-    """A number equals the text that spells it; true is not 1."""
+    """A number, true and false equal the text that spells them; true is not 1."""
+    if {type(found), type(wanted)} == {bool, str}:
+        return templates.as_text(found) == templates.as_text(wanted)
     if {type(found), type(wanted)} & {int, float}:
         return _number(found) == _number(wanted)
     return bool(found == wanted)

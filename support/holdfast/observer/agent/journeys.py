@@ -12,7 +12,7 @@ import json
 import time
 import uuid
 from collections import ChainMap
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 from urllib.parse import quote, quote_plus
@@ -29,6 +29,7 @@ SEQ = "######"  # stands for the attempt in a step's `id`
 _SHOWN = 300  # characters of an answer
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 1.0
 _SIGN_IN_AGAIN_S = 2.0  # at most so often: hashing a password is expensive
+_SILENT = 4  # records in a row without any answer; each may cost a timeout, and there may be thousands
 _SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settings such as lang=en
 
 
@@ -36,9 +37,9 @@ _SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settin
 class Done:
     """How far a customer has come. `values` has only what was given or kept this time."""
 
-    values: dict[str, Any]
-    cookies: dict[str, dict[str, str]]
-    headers: dict[str, str]
+    values: dict[str, Any] = field(repr=False)
+    cookies: dict[str, dict[str, str]] = field(repr=False)
+    headers: dict[str, str] = field(repr=False)
     step: int = -1  # the one that failed; -1: none
     expected: str = ""
     came: str = ""
@@ -48,7 +49,7 @@ class Done:
     signed_out: bool = False
     count: int = 0  # how often the last answer has the id
     # By the number of a write that was sent: its outcome, and what is needed to find it again.
-    writes: dict[str, dict[str, Any]] = field(default_factory=dict)
+    writes: dict[str, dict[str, Any]] = field(default_factory=dict, repr=False)
 
 
 class Customer:
@@ -76,6 +77,7 @@ class Customer:
         values = ChainMap(done.values, session["values"], self._session["values"], self._secrets)
         browser = Browser(self._site, done.cookies, done.headers, time.monotonic() + within, cache=cache)
         sent, mine = set[int](), any(step["signs_in"] for step in steps)
+        hidden, cookies = self._hidden(done, values, steps), _cookies(done)
         for number, step in enumerate(steps):
             browser.wrote, browser.patient = False, (patient or bool(sent)) and TOO_MANY not in step["expect"]["status"]
             try:
@@ -84,18 +86,20 @@ class Customer:
             except templates.NoValue as lacking:
                 done.step, done.no_value = number, str(lacking)
             except Wrong as wrong:
-                done.step, hidden = number, self._hidden(done)
+                done.step, hidden = number, hidden | self._hidden(done, values, steps)
                 done.expected, done.came = _masked(wrong.expected, hidden), _masked(wrong.came, hidden)
                 _note(done, wrong.answer, values)
-                for name in step["keep"]:  # an earlier one would name another record, which must not be removed
+            if done.step >= 0:  # an earlier value would name another record, which must not be removed
+                rest = [step, *(one for one in steps[number:] if set(one["writes"]) & set(step["writes"]))]
+                for name in (name for one in rest for name in one["keep"]):
                     done.values.pop(name, None)
             sent.update(step["writes"] if browser.wrote else ())
             for write in step["writes"]:
                 confirmed = done.step < 0 and write in step["confirms"]
                 if write in sent or confirmed or (done.step >= 0 and 400 <= done.status < 500):
-                    needed = {"values": done.values} | (
-                        {"cookies": done.cookies, "headers": done.headers} if mine else {}
-                    )
+                    needed: dict[str, Any] = {"values": done.values}
+                    if mine or (not self._sign_in and _cookies(done) != cookies):  # a guest's cart is a cookie
+                        needed |= {"cookies": done.cookies, "headers": done.headers}
                     outcome = "ok" if confirmed else "info" if write in sent else "fail"
                     done.writes[str(write)] = {"outcome": outcome, "session": copy.deepcopy(needed)}
             if done.step >= 0:
@@ -111,17 +115,29 @@ class Customer:
 
     async def _sign_in_anew(self, within: float) -> Done:
         done = await self.perform(self._sign_in, within, {"cookies": {}, "headers": {}})
+        if done.step >= 0 and 0 < done.status < 500 and any(self._session["cookies"].values()):
+            done = await self.perform(self._sign_in, within)  # it may need what an earlier action has got
         self._signed = time.monotonic()
         if done.step < 0:
-            tokens = {name: done.values[name] for step in self._sign_in for name in step["keep"]}
+            tokens = {name: done.values[name] for name in _kept_by(self._sign_in)}
             values = {**self._session["values"], **tokens}
             self._session = {"values": values, "cookies": done.cookies, "headers": done.headers}
         return done
 
-    def _hidden(self, done: Done) -> list[str]:
-        tokens = [one for jar in done.cookies.values() for one in jar.values()]
-        tokens += [word for one in done.headers.values() for word in one.split()]
-        return [*map(str.strip, self._secrets.values()), *(one for one in tokens if len(one) >= _SHORTEST_HIDDEN)]
+    def _hidden(self, done: Done, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
+        tokens = [*_cookies(done), *(word for one in done.headers.values() for word in one.split())]
+        tokens += [
+            str(values.get(name)) for name in _kept_by(one for one in (*self._sign_in, *steps) if one["signs_in"])
+        ]
+        return {*map(str.strip, self._secrets.values()), *(one for one in tokens if len(one) >= _SHORTEST_HIDDEN)}
+
+
+def _cookies(done: Done) -> list[str]:
+    return [one for jar in done.cookies.values() for one in jar.values()]
+
+
+def _kept_by(steps: Iterable[Step]) -> set[str]:
+    return {name for step in steps for name in step["keep"]}
 
 
 def _give(step: Step, values: ChainMap[str, Any], seq: str) -> None:
@@ -164,12 +180,12 @@ def _note(done: Done, answer: Answer | None, values: Mapping[str, Any]) -> None:
     done.status, done.count = answer.status if answer else 0, 0
     if answer:
         done.instance = answer.reply.headers.get("x-served-by", "")
-        done.signed_out = done.step >= 0 and (answer.status in (401, 403, *MOVED) or answer.led_to_sign_in)
+        done.signed_out = (done.step >= 0 and answer.status in (401, 403, *MOVED)) or answer.is_sign_in
         names = [values[one] for one in ("id", "uuid") if one in values and 200 <= answer.status < 300]
         done.count = sum(map(answer.text.count, names))
 
 
-def _masked(text: str, hidden: Sequence[str]) -> str:
+def _masked(text: str, hidden: Iterable[str]) -> str:
     """Before it is cut short, or half of a secret would stay."""
     for secret in sorted(filter(None, hidden), key=len, reverse=True):
         for form in (secret, quote(secret, safe=""), quote_plus(secret), html.escape(secret), json.dumps(secret)[1:-1]):
@@ -185,15 +201,16 @@ async def once(question: Mapping[str, Any], within: float) -> dict[str, Any]:
 async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]:
     """The query `actions_for_each`: performs `steps` in each of the `sessions`, `at_once` side by side.
 
-    A page is fetched once for all if they only `look`. A customer who was signed out signs in again.
+    A page is fetched once for all if they only `look`. A customer who was signed out signs in again. When the
+    website has stopped answering, the rest are not tried, and `silent` stands for them.
     """
     customer, turn = Customer(question), asyncio.Semaphore(question["at_once"])
     cache: dict[str, asyncio.Task[Reply]] | None = {} if question["look"] else None
-    end = time.monotonic() + within
+    end, silent = time.monotonic() + within, list[Done]()
 
     async def one(own: Session) -> dict[str, Any] | None:
         async with turn:
-            if end - time.monotonic() < question["each_s"]:
+            if end - time.monotonic() < question["each_s"] or len(silent) >= _SILENT:
                 return None  # left for the next query
             done = await customer.perform(question["steps"], question["each_s"], own, cache=cache)
             whole = {**own, "values": {**question["session"]["values"], **own["values"]}}
@@ -201,8 +218,11 @@ async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]
             if done.signed_out and (signing := mine.sign_in_again(end - time.monotonic())):
                 if (signed := await signing).step >= 0:
                     return {**asdict(signed), "step": 0, "status": 0, "came": f"no new sign-in: {signed.came}"}
-                values = {"values": own["values"]}
+                old = _kept_by(step for step in question["sign_in"] if not step["writes"])
+                values = {"values": {name: value for name, value in own["values"].items() if name not in old}}
                 done = await mine.perform(question["steps"], min(question["each_s"], end - time.monotonic()), values)
+            silent[:] = [*silent, done] if done.came and not done.status else []
             return asdict(done)
 
-    return {"done": await asyncio.gather(*map(one, question["sessions"]))}
+    found = await asyncio.gather(*map(one, question["sessions"]))
+    return {"done": found, "silent": asdict(silent[-1]) if len(silent) >= _SILENT else None}

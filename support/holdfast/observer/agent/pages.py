@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from html.parser import HTMLParser
 
@@ -22,6 +22,12 @@ class Form:
     multipart: bool
     names: set[str] = field(default_factory=set)  # also of fields that are not sent, such as an unchecked box
     fields: dict[str, list[str]] = field(default_factory=dict)
+    buttons: list[tuple[str, str]] = field(default_factory=list)  # name and value of those that send it
+
+    def filled(self, given: Mapping[str, list[str]]) -> dict[str, list[str]]:
+        """What is sent. Unless a button is among the given fields, the first one is pressed, as by the Enter key."""
+        pressed = [] if any(name in given for name, _ in self.buttons) else self.buttons[:1]
+        return {**self.fields, **{name: [value] for name, value in pressed if name}, **given}
 
 
 class Page(HTMLParser):
@@ -31,6 +37,7 @@ class Page(HTMLParser):
         super().__init__()
         self.forms: list[Form] = []
         self.named: dict[str, str] = {}  # the first value of each field and meta tag, also outside of forms
+        self.asks_for_password = False
         self._form: Form | None = None
         self._texts: list[str] = []
         self._complaints: list[str] = []
@@ -65,13 +72,16 @@ class Page(HTMLParser):
             self._option(has)
         elif tag == "meta" and name:
             self.named.setdefault(name, has.get("content", ""))
-        elif tag in ("input", "button", "select", "textarea") and name and "disabled" not in has:
+        elif tag in ("input", "button", "select", "textarea") and "disabled" not in has:
             self._control(tag, name, kind, has)
 
     def _control(self, tag: str, name: str, kind: str, has: dict[str, str]) -> None:
         ticked = kind in ("checkbox", "radio")
         self.named.setdefault(name, has.get("value", ""))
-        if self._form is None:
+        self.asks_for_password |= kind == "password"
+        if self._form and (kind == "submit" or (tag, kind) == ("button", "")):
+            self._form.buttons.append((name, has.get("value", "")))
+        if self._form is None or not name:
             return
         self._form.names.add(name)
         if tag in ("select", "textarea"):

@@ -99,8 +99,10 @@ class Customer:
     def go_on(self, done: Done, performed: Script) -> None:
         """Takes over the session with which a script has ended."""
         tokens = {name for step in performed.steps if step["signs_in"] for name in step["keep"]}
-        self.values |= done.values
-        self.shared.values |= {name: value for name, value in done.values.items() if name not in tokens}
+        borrowed = ("id", "uuid") if performed.names and performed.names.borrowed else ()
+        values = {name: value for name, value in done.values.items() if name not in borrowed}
+        self.values |= values
+        self.shared.values |= {name: value for name, value in values.items() if name not in tokens}
         self.cookies, self.headers = done.cookies, done.headers
         self.sign_in = performed.sign_in if performed.sign_in and done.step < 0 else self.sign_in
 
@@ -109,8 +111,10 @@ class Customer:
         each_s, found = script.seconds(told["steps"]) + _PATIENCE_S, dict[int, Done]()
         while left := [place for place in range(len(sessions)) if place not in found][:_BATCH]:
             how = {"sessions": [sessions[place] for place in left], "at_once": at_once, "look": look, "each_s": each_s}
-            answers = self.system.observer.ask({"kind": "actions_for_each", **told, **how}, 2 * each_s)["done"]
-            found |= {place: _read(one, ()) for place, one in zip(left, answers, strict=True) if one}
+            answers = self.system.observer.ask({"kind": "actions_for_each", **told, **how}, 2 * each_s)
+            found |= {place: _read(one, ()) for place, one in zip(left, answers["done"], strict=True) if one}
+            if answers["silent"]:
+                found = dict.fromkeys(range(len(sessions)), _read(answers["silent"], ())) | found
         return [found[place] for place in range(len(sessions))]
 
 

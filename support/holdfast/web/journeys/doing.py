@@ -68,6 +68,8 @@ def rows_of(table: Any, actions: Mapping[str, Action], said: Sequence[Said]) -> 
         raise Unknown(
             f'the table has the column "{unused[0]}", which the action does not use{sentences.hint(unused[0], used)}'
         )
+    if twice := [one for one in columns if any(one in each.values for each in said)]:
+        raise Unknown(f'the table has the column "{twice[0]}", but the sentence gives that value already')
     if not table.rows:
         raise Unknown("the table has no row below its headings, so nothing would be done")
     return [list(zip(columns, map(sentences.value_of, row.cells), strict=True)) for row in table.rows]

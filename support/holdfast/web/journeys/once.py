@@ -8,7 +8,7 @@ from functools import partial
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.report.attach import attach_table
 from holdfast.web.journeys.customer import Customer, request_of, wrong_answer
-from holdfast.web.journeys.records import Records, sessions_of
+from holdfast.web.journeys.records import Records
 from holdfast.web.journeys.script import Script
 
 
@@ -20,7 +20,7 @@ def perform(customer: Customer, made: Script, sentence: str) -> None:
         if (records := Records(customer, made, made.writes[int(number)])).write.undo:
             as_now = replace(records, customer=replace(customer, values=customer.known))
             name = f'remove what "{records.write.sentence}" has written'
-            customer.system.clean_up(name, partial(as_now.remove, sessions_of([write])))
+            customer.system.clean_up(name, partial(as_now.remove, [write]))
     ends = ["as expected"] * (done.step if done.step >= 0 else len(made.steps)) + [done.came]
     rows = [(step["sentence"], request_of(step), end) for step, end in zip(made.steps, ends, strict=False)]
     attach_table("Requests", ["action", "request", "answer"], rows)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -34,7 +35,8 @@ class Records:
     # echo what was asked for. Equal: only the expectations of the reading action tell.
     once: int = 0
     never: int = 0
-    absent: int = 0  # the status for one that never was written
+    absent: int = 0  # the status for one that never was written, where that looks like being signed out
+    public: bool = False  # whether a guest's record is shown without the cookies that the guest was given
 
     @property
     def shown_s(self) -> float:
@@ -43,17 +45,21 @@ class Records:
     @property
     def shows_doubles(self) -> bool:
         """Not where it is asked for by a name that the website has given: a second copy has another."""
-        return self.once > self.never and self._kept.isdisjoint(script.needed(self.write.read))
+        return self.once > self.never and self._kept.isdisjoint(script.used(self.write.read))
 
     @property
     def _kept(self) -> set[str]:
-        return {name for step in self.made_by.steps if not step["signs_in"] for name in step["keep"]}
+        steps = (step for step in self.made_by.steps if step["writes"] or not step["signs_in"])
+        return {name for step in steps for name in step["keep"]}
 
-    def calibrated(self, tried: Session) -> Self:
-        """By a record that was just confirmed, and one that nobody wrote. Raises Unknown if they look alike."""
+    def calibrated(self, tried: Session, before: Session | None = None) -> Self:
+        """By a record that was just confirmed, and one that nobody wrote. Raises Unknown if they look alike.
+
+        `before`: an attempt that has ended before this write, where an earlier one has the same {id}.
+        """
         values = {name: _unlike(one) if name in self._kept else one for name, one in tried["values"].items()}
         nobody = {**tried, "values": values | {"id": self.customer.shared.name()}}
-        never = self._do(self.write.read, [nobody])[0]
+        never = self._read([{**before, "values": values | before["values"]} if before else nobody])[0]
 
         def complaints(seen: Done) -> list[str]:
             if seen.step >= 0:
@@ -64,17 +70,20 @@ class Records:
         shown: ComplaintMatcher[Done] = without_complaints("what was written", complaints)
         reason = "Something that was just confirmed cannot be found again, and nothing was broken on purpose"
         try:
-            eventually(lambda _: self._do(self.write.read, [tried])[0], shown, self.shown_s, reason)
+            once = eventually(lambda _: self._read([tried])[0], shown, self.shown_s, reason)
         except Broken as broken:
             raise Unknown(str(broken)) from broken  # it may be the profile that is wrong
-        once = self._do(self.write.read, [tried])[0]  # the first page may have carried a message about it
-        return replace(self, once=once.count, never=never.count, absent=never.status if never.status < 500 else 0)
+        found = replace(self, once=once.count, never=never.count, absent=never.status if never.signed_out else 0)
+        if "cookies" not in tried or any(step["signs_in"] for step in self.made_by.steps):
+            return found
+        anybody = self._do(self.write.read, [{"values": tried["values"]}])[0]
+        return replace(found, public=anybody.step < 0 and anybody.count == once.count)
 
     def found(self, sessions: Sequence[Session]) -> Iterator[tuple[int, bool]]:
         """For each: how often it is there, up to twice, and whether as expected. Raises Unknown for a silent page."""
-        seen = self._do(self.write.read, sessions)
+        seen = self._read(sessions)
         odd = [place for place, one in enumerate(seen) if self._says_nothing(one) or one.count > self.once]
-        for place, again in zip(odd, self._do(self.write.read, [sessions[one] for one in odd]), strict=True):
+        for place, again in zip(odd, self._read([sessions[one] for one in odd]), strict=True):
             seen[place] = again
         for one in seen:
             if self._says_nothing(one):
@@ -84,35 +93,56 @@ class Records:
             else:
                 yield int(one.step < 0), True
 
-    def remove(self, sessions: Sequence[Session]) -> None:
-        """Raises Unknown when one stays. An action that needs nothing of the single record is done once."""
-        needs = ["id" if name == "uuid" else name for name in script.needed(self.write.undo)]
-        alike: dict[str, list[Session]] = {}
-        for one in sessions:
-            alike.setdefault(repr([one.get("cookies"), *map(one["values"].get, needs)]), []).append(one)
+    def remove(self, writes: Sequence[Mapping[str, Any]]) -> None:
+        """Raises Unknown when one stays. An action that needs nothing of the single record is done once.
+
+        What was not confirmed is removed only by a name of its own: any other may be that of somebody's record.
+        """
+        needs, alike = sorted(script.used(self.write.undo)), dict[str, list[Mapping[str, Any]]]()
+        by_own_name = not {"id", "prefix", *self._kept}.isdisjoint(needs)
+        for one in writes:
+            if one["outcome"] == "ok" or (one["outcome"] == "info" and by_own_name):
+                values, cookies = one["session"]["values"], None if "prefix" in needs else one["session"].get("cookies")
+                alike.setdefault(repr([cookies, *map(values.get, needs)]), []).append(one)
         left = list(alike.values())
         for at_once in (_REMOVED_AT_ONCE, 1):  # a website may refuse concurrent changes to one list
-            done = zip(left, self._do(self.write.undo, [one[0] for one in left], at_once), strict=True)
-            failed = [(one, end) for one, end in done if end.step >= 0 and not end.no_value and end.status not in _GONE]
+            ends = self._do(self.write.undo, [group[0]["session"] for group in left], at_once)
+            failed = [(group, end) for group, end in zip(left, ends, strict=True) if self._stays(group, end)]
             if self.write.read:  # what was never stored cannot be removed
-                there = iter([times for times, _ in self.found([one for group, _ in failed for one in group])])
-                failed = [(group, end) for group, end in failed if sum(islice(there, len(group)))]
+                with contextlib.suppress(Unknown):
+                    there = iter([times for times, _ in self.found([one["session"] for g, _ in failed for one in g])])
+                    failed = [(group, end) for group, end in failed if sum(islice(there, len(group)))]
             left = [group for group, _ in failed]
         if failed:
-            told = (
-                f"their names begin with {self.customer.shared.prefix}\n{wrong_answer(failed[0][1], self.write.undo)}"
-            )
+            told = f"their names begin with {self.customer.shared.prefix}\n{_why(failed[0][1], self.write.undo)}"
             raise Unknown(f"{sum(map(len, left))} written records could not be deleted; {told}")
 
+    def _stays(self, writes: Sequence[Mapping[str, Any]], end: Done) -> bool:
+        if end.step < 0 or end.status in _GONE:
+            return False
+        unnamed = end.no_value or (end.step < len(self.write.undo) - 1 and 200 <= end.status < 300)
+        return not unnamed or any(
+            one["outcome"] == "ok" for one in writes
+        )  # else its answer was lost, or it is not there
+
     def _says_nothing(self, seen: Done) -> bool:
-        if seen.step < 0 or seen.no_value or (seen.status and seen.status == self.absent):
+        if seen.no_value or (seen.status and seen.status == self.absent):
             return False
         return seen.signed_out or seen.status in (0, TOO_MANY) or seen.status >= 500
 
     def _told(self, seen: Done) -> str:
-        if seen.no_value:
-            return f"nothing was kept for {{{seen.no_value}}}"
-        return " ".join(wrong_answer(seen, self.write.read).replace("\n", "; ").split())
+        return " ".join(_why(seen, self.write.read).replace("\n", "; ").split())
+
+    def _read(self, sessions: Sequence[Session]) -> list[Done]:
+        """Each session looks twice: its first page may carry a message that names the record, stored or not."""
+        if self.public or not any("cookies" in one for one in sessions):
+            sessions = [{"values": one["values"]} for one in sessions]
+            self._do(self.write.read, sessions[:1])
+            return self._do(self.write.read, sessions)
+        first = zip(sessions, self._do(self.write.read, sessions), strict=True)
+        return self._do(
+            self.write.read, [{**one, "cookies": end.cookies, "headers": end.headers} for one, end in first]
+        )
 
     def _do(self, steps: Sequence[Step], sessions: Sequence[Session], at_once: int = 0) -> list[Done]:
         """Reads, unless `at_once` is given. What an earlier step of the scenario has kept is of another record."""
@@ -124,9 +154,10 @@ class Records:
         return self.customer.for_each(told, sessions, at_once or _AT_ONCE, look=not at_once)
 
 
-def sessions_of(writes: Sequence[Mapping[str, Any]]) -> list[Session]:
-    """Of those that may have been stored."""
-    return [one["session"] for one in writes if one["outcome"] != "fail"]
+def _why(end: Done, steps: Sequence[Step]) -> str:
+    if end.no_value:
+        return f"nothing was kept for {{{end.no_value}}}"
+    return wrong_answer(end, steps) if end.step >= 0 else "the website asks to sign in"
 
 
 def _unlike(value: Any) -> Any:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from holdfast.base.waiting import Unknown
 from holdfast.profiles import Profile
 from holdfast.web.journeys import doing, script
 from holdfast.web.journeys.customer import Shared, lacking
-from holdfast.web.journeys.script import Names, Script
+from holdfast.web.journeys.script import Names, Script, Step
 
 
 def mistakes(profile: Profile, steps: Iterable[tuple[Any, Any]]) -> Iterator[str]:
@@ -26,14 +26,27 @@ def mistakes(profile: Profile, steps: Iterable[tuple[Any, Any]]) -> Iterator[str
             )
             if "limit" in told:
                 doing.refuse_waiting(made)
+            script.places(made.steps)
         except Unknown as wrong:
             yield f"{step.location}: {wrong}."
             continue
+        # What the traffic keeps is of one attempt.
+        ours, mine = (set(one) if _is_traffic(step) else one for one in (shared, own.setdefault(name, set())))
         for one in made.steps:
-            mine = own.setdefault(name, set())
-            lacks = (value for value in script.needed([one]) if value not in shared | mine)
-            yield from (
-                f"{step.location}: {lacking(one['sentence'], value, actions)}." for value in dict.fromkeys(lacks)
-            )
-            shared |= {*dict(one["values"]), *(("id", "uuid") if one["id"] else ())}
-            (mine if one["signs_in"] else shared).update(one["keep"])
+            lacks = list(_lacking([one], ours | mine))
+            ours |= {*dict(one["values"]), *(("id", "uuid") if one["id"] else ())}
+            (mine if one["signs_in"] else ours).update(one["keep"])
+            for write in (made.writes[number] for number in one["confirms"]):
+                lacks += [*_lacking(write.read, ours | mine), *_lacking(write.undo, ours | mine)]
+            yield from (f"{step.location}: {lacking(*lack, actions)}." for lack in dict.fromkeys(lacks))
+
+
+def _is_traffic(step: Any) -> bool:
+    return bool(step.name.startswith("again and again "))
+
+
+def _lacking(steps: Sequence[Step], known: set[str]) -> Iterator[tuple[str, str]]:
+    """The sentence and the name of each value that these steps need and would not have."""
+    for number, one in enumerate(steps):
+        yield from ((one["sentence"], name) for name in script.needed(steps[: number + 1]) if name not in known)
+        known = known | set(script.needed(steps[: number + 1]))

@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from itertools import takewhile
 from typing import Any
 
 from holdfast.base.waiting import Broken, Unknown
@@ -18,9 +19,9 @@ from holdfast.profiles.website import Journey
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
 from holdfast.web.journeys import script
-from holdfast.web.journeys.customer import Customer, wrong_answer
+from holdfast.web.journeys.customer import Customer, Session, wrong_answer
 from holdfast.web.journeys.once import perform
-from holdfast.web.journeys.records import SHOWN_S, Records, sessions_of
+from holdfast.web.journeys.records import SHOWN_S, Records
 from holdfast.web.journeys.script import Script
 
 WRITES = "writes"  # the name of the probe
@@ -86,20 +87,33 @@ class Journeys(Traffic):
 
 def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
     """Tries the journey once, then starts it. Raises Unknown when it fails, or a write of it cannot be read back."""
-    system, tried = customer.system, customer.perform(made.steps, _TRIED)
+    system, trials = customer.system, [tried := customer.perform(made.steps, _TRIED)]
     records = {number: Records(customer, made, write) for number, write in enumerate(made.writes)}
     begun: list[Journeys] = []
 
     def remove(number: int) -> None:
         writes = [write for one in begun for _, write in one.writes(number)]
-        records[number].remove(sessions_of([*filter(None, [tried.writes.get(str(number))]), *writes]))
+        records[number].remove([*filter(None, (one.writes.get(str(number)) for one in trials)), *writes])
+
+    def before(number: int) -> Session | None:
+        """An attempt up to this write, if an earlier one has its {id}: that one must not be taken for it."""
+        ids = {key: write["session"]["values"].get("id") for key, write in tried.writes.items()}
+        steps = list(takewhile(lambda step: number not in step["writes"], made.steps))
+        if ids[str(number)] not in (ids[str(key)] for step in steps for key in step["confirms"]):
+            return None
+        trials.append(part := customer.perform(steps, f"part{number:02d}"))
+        if part.step >= 0:
+            raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(part, steps)}")
+        return {"values": part.values, "cookies": part.cookies, "headers": part.headers}
 
     for number in (number for number, one in records.items() if one.write.undo):
         system.clean_up(f'remove what "{made.writes[number].sentence}" has written', partial(remove, number))
     if tried.step >= 0:
         raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(tried, made.steps)}")
     readable = {
-        key: one.calibrated(tried.writes[str(key)]["session"]) for key, one in records.items() if one.write.read
+        key: one.calibrated(tried.writes[str(key)]["session"], before(key))
+        for key, one in records.items()
+        if one.write.read
     }
     records |= readable
     probe = JourneyProbe(WRITES, rate, _within(made.steps), customer.told(made.steps))

@@ -58,13 +58,16 @@ class Script:
     def add(self, said: Said, given: Given = (), outer: Sequence[int] = ()) -> Script:
         """Appends an action. `given`: values from a table, or from the action of which it is a step."""
         action, first, writes = self.actions[said.name], len(self.steps), list(outer)
-        values = [*action.values.items(), *given, *said.values.items()]
+        values = [*given, *said.values.items()]
+        values += [(name, value) for name, value in action.values.items() if name not in dict(values)]
         uses_id = action.creates or {"id", "uuid"} & set(placeholders([values, action.model_dump()]))
         name = self.names.of(said.name, action) if self.names and uses_id else ""
         if action.creates and self.names:
             writes.append(len(self.writes))
+            kept = {name for one in sentences.within(self.actions, said.name) for name in one.keep}
+            same = [(name, value) for name, value in values if name not in kept]  # else: of the record it was given
             self.writes.append(
-                Write(said.sentence, *(self._apart(one, values) for one in (action.confirmed_by, action.undone_by)))
+                Write(said.sentence, *(self._apart(one, same) for one in (action.confirmed_by, action.undone_by)))
             )
         for sentence in action.steps:
             self.add(said_in(self.actions, sentence), values, writes)
@@ -78,10 +81,6 @@ class Script:
 
     def _apart(self, sentence: str, given: Given) -> Sequence[Step]:
         return Script(self.actions).add(said_in(self.actions, sentence), given).steps if sentence else []
-
-    @property
-    def all_steps(self) -> list[Step]:
-        return [*self.steps, *(step for one in self.writes for step in (*one.read, *one.undo))]
 
 
 def _signing_in(steps: Sequence[Step]) -> list[Step]:
@@ -134,13 +133,31 @@ def needed(steps: Sequence[Step]) -> Iterator[str]:
         yield from (one for one in placeholders(step["then_send"]) if ":" not in one and one not in known)
 
 
+def used(steps: Sequence[Step]) -> set[str]:
+    """Of those, the ones that reach a request: an action is also given values for which it has no use."""
+    found = set[str]()
+    for step in reversed(steps):
+        found -= step["keep"].keys()
+        found.update(placeholders({key: one for key, one in step.items() if key not in ("values", "sentence")}))
+        for name, value in reversed(step["values"]):
+            if name in found:
+                found = found - {name} | set(placeholders(value))
+    return {"id" if name == "uuid" else name for name in found if ":" not in name}
+
+
+def places(part: Any) -> list[str]:
+    """The secrets that it names. Raises Unknown for one whose place would come from an answer."""
+    found = list(dict.fromkeys(one for one in placeholders(part) if ":" in one))
+    if unknown := [one for one in found if "{" in one]:
+        raise Unknown(f"{{{unknown[0]}}} can only be filled in from the sentence, its table or `values`")
+    return found
+
+
 def secrets_of(part: Any, read: Callable[[str], str]) -> dict[str, str]:
     """Each secret that it names; `read` gets <secret>/<key>. Raises Unknown for one that is not there."""
     found = {}
-    for place in dict.fromkeys(one for one in placeholders(part) if ":" in one):
+    for place in places(part):
         kind, _, name = place.partition(":")
-        if "{" in name:
-            raise Unknown(f"{{{place}}} can only be filled in from the sentence, its table or `values`")
         if kind == "env" and not os.environ.get(name):
             raise Unknown(f"the variable {name} is not set\nRemedy:    Export it, or use {{secret:<secret>/<key>}}.")
         found[place] = os.environ[name] if kind == "env" else read(name)

@@ -74,3 +74,30 @@ Feature: Every sentence about any website can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The answer to an action
+    Given a shop whose "answer to an action" is "<state>"
+    Then the customer reads the small print
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The answer to an action in time
+    Given a shop whose "answer to an action in time" is "<state>"
+    Then the customer reads the small print within 5 seconds
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The restarts of a website
+    Given a shop whose "restarts of a website" is "<state>"
+    Then no instance of the website was restarted meanwhile
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

@@ -1,0 +1,36 @@
+"""Controls of what a profile calls an action, and of a website that outlives the crash of a store."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import Any
+
+from holdfast.checks.served import PodIdentities
+from holdfast.observer.agent.journeys import Done
+from holdfast.profiles import Profile
+from holdfast.web.journeys.customer import Customer
+from holdfast.web.journeys.doing import understood
+from support.tests.controls.control import Control, fake, looked_at
+
+_SITE = {"url": "http://shop.example.org", "actions": {"reads the small print": {"get": "/terms"}}}
+PROFILE = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": _SITE}})
+
+
+def answered(**how: Any) -> Any:
+    """A customer whose action the agent tells of so, and what that customer does."""
+    observer = fake(ask=lambda *_: asdict(Done({}, {}, {}, **how)))
+    system = fake(profile=PROFILE, website=fake(base=_SITE["url"]), observer=observer)
+    return Customer(system, PROFILE.site.actions), understood(PROFILE, "reads the small print")[1]
+
+
+_ACTION = Control(
+    "doing._customer",
+    lambda: answered(status=200),
+    lambda: answered(status=404, step=0, expected="a status from 200 to 299", came="status 404"),
+)
+
+CONTROLS: dict[str, Control] = {
+    "answer to an action": _ACTION,
+    "answer to an action in time": _ACTION,
+    "restarts of a website": looked_at("served.lives", PodIdentities(2, []), PodIdentities(2, ["shop-0"])),
+}
