@@ -41,6 +41,12 @@ class Sabotage:
     profile: str = ""  # a file of this project by which it is proved; empty: the profile of the system
     spoils_data: bool = False  # whether what it does stays in stored data: the system is then delivered again
     overlays: tuple[str, ...] = ()  # folders beside the catalogue by which the system is delivered in another way
+    suffix: str = ""  # tells it from another system's sabotage with the same id
+
+    @property
+    def name(self) -> str:
+        """By which it is proved alone, and under which its proof is kept."""
+        return f"{self.id}.{self.suffix}" if self.suffix else self.id
 
     def agrees_with(self, other: Sabotage) -> bool:
         """Whether both are harmless and can be there at once: neither sets what the other one sets."""

@@ -142,13 +142,13 @@ def _add_programs(
 def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.System, Sabotage]]:
     """The variants that are asked for, each with the system that ships it.
 
-    A word is an id, the name of a system for all that breaks it, `all` for this of every system, or `harmless` for all
-    that break nothing. Raises Refusal for any other.
+    A word is an id, with its suffix for one system's alone; the name of a system for all that breaks it, `all` for this
+    of every system, or `harmless` for all that break nothing. Raises Refusal for any other.
     """
     words: dict[str, list[tuple[systems.System, Sabotage]]] = {}
     for system in systems.every(home):
         for one in catalogue(system).values():
-            for word in (one.id, systems.ALL, system.name) if one.must_fail else (one.id, HARMLESS):
+            for word in (one.id, one.name, systems.ALL, system.name) if one.must_fail else (one.id, HARMLESS):
                 words.setdefault(word, []).append((system, one))
     if unknown := [word for word in wanted if word not in words]:
         near = difflib.get_close_matches(unknown[0], words, n=3, cutoff=0.0)
@@ -200,7 +200,7 @@ def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[st
     if several:
         steps.say(f"Nobody knows which of them it was. Try them one by one: {_one_by_one(tried, _turned(seen))}")
     for one in () if several or selection else tried:  # a part of the scenarios proves nothing for the catalogue
-        keep_proof(one.id, not complaints, complaints or ([_naming(sabotage, red)] if promises else []))
+        keep_proof(one.name, not complaints, complaints or ([_naming(sabotage, red)] if promises else []))
     if not complaints:
         shutil.rmtree(run_dir, ignore_errors=True)  # the newest run is that of a healthy system again
     return not complaints

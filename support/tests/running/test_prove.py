@@ -89,6 +89,13 @@ def test_a_sabotage_that_two_systems_ship_is_proved_on_both(tmp_path: Path) -> N
     assert found == [("two-halls", "TR-S-01"), ("two-rooms", "TR-S-01")]
 
 
+def test_sabotages_with_one_id_have_a_proof_each_and_can_be_proved_alone() -> None:
+    names = [one.name for _, one in variants(["all", "harmless"])]
+    assert len(names) == len(set(names)), "give one of them a `suffix`"
+    assert [system.name for system, _ in variants(["WB-S-05"])] == ["django", "hello-dd"]
+    assert [system.name for system, _ in variants(["WB-S-05.django"])] == ["django"]
+
+
 def _tried(*wanted: str) -> list[list[str]]:
     return [[one.id for one in tried] for _, tried in runs(variants(wanted))]
 

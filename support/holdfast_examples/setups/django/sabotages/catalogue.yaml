@@ -1,5 +1,6 @@
 # What breaks a promise of a website with a database. Same form as jewelry_shop/sabotages/catalogue.yaml.
 - id: WB-S-05
+  suffix: django
   kind: live
   change: "a trigger in Django's database deletes one of fifty new pages"
   must_fail: [WB-107]

@@ -1,5 +1,6 @@
 # Same form as jewelry_shop/sabotages/catalogue.yaml.
 - id: PG-S-07
+  suffix: single
   kind: live
   change: "StatefulSet postgres: its data in an emptyDir instead of the claim"
   must_fail: [PG-109, PG-111]
@@ -27,6 +28,7 @@
   spoils_data: true
   steps: [{run: {in: Pod/postgres-0, container: postgres, command: psql -U postgres -h /run/postgresql, script: PG-S-10.sql}}]
 - id: RD-S-04
+  suffix: single
   kind: live
   change: "StatefulSet valkey: neither append-only file nor snapshots"
   must_fail: [RD-108]
