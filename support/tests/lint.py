@@ -173,7 +173,8 @@ class _Check:
             words = {str(tag) for tag in scenario.effective_tags} | {str(tag) for tag in (table.tags if table else [])}
             if "smoke" in words and words & {"disruptive", "destructive", "nightly"}:
                 yield self._found(scenario.line, "@smoke is read-only and quick, never disruptive")
-            if len(words - {"wip"}) - len(promise_ids(words)) > _OTHER_TAGS:  # a scenario in work will lose that one
+            doors = {word for word in words if word.startswith("needs.own.")}  # as many as it goes through
+            if len(words - doors - {"wip"}) - len(promise_ids(words)) > _OTHER_TAGS:  # one in work will lose @wip
                 yield self._found(scenario.line, f"has more than {_OTHER_TAGS} tags beside the ids of promises")
             if any(word.startswith("quarantine") for word in words) and not any(w.startswith("issue.") for w in words):
                 yield self._found(scenario.line, "a quarantine names its @issue")
