@@ -77,7 +77,7 @@ own:
   settings: app-config
   role_setting: POSTGRES_USER               # DB_USER in the published manifests
   manage: python manage.py
-  audit_tables: [audit_logs]
+  audit_tables: [audit_logs, api_request_logs]
   # Each scenario gets a new tenant. To use existing ones instead, replace `open_shop` by
   #   shops: [{owner: {user: anna, secret: test-shop/owner}, salesperson: {user: ben, secret: test-shop/salesperson}}]
   open_shop:

@@ -6,6 +6,7 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients import jwt
@@ -122,8 +123,8 @@ def pretend(world: World, what: str) -> Attempt:
 
 def sign_in_with(system: JewelryShop, store: Store, what: str) -> Attempt:
     """One attempt to sign in as the owner, with something wrong."""
-    if "colleague" in what:
-        store.person("employee")  # skips where there is none
+    if "colleague" in what and store.shop.employee.password == store.shop.owner.password:
+        raise Skipped("needs a salesperson with another password than the owner's (profile key own.shops)")
     changes = watch(system.truth, store.shop.tenant_id, _CULPRIT)
     answer = system.way.send("POST", SIGN_IN, _CREDENTIALS[what](store.shop))
     return Attempt(f"Signing in with {what}", [Tried(f"sign-in with {what}", answer)], changes)
