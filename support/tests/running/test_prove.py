@@ -105,7 +105,7 @@ def test_harmless_variants_are_tried_together_unless_they_contradict_each_other(
     assert _tried("JS-H-11", "JS-H-13") == [["JS-H-11"], ["JS-H-13"]], "both make starts slow"
     assert _tried("JS-S-28", "JS-S-30") == [["JS-S-28"], ["JS-S-30"]], "each must be caught by itself"
     assert ["HD-H-01", "HD-H-02", "HD-H-03", "HD-H-04"] in _tried("harmless")
-    assert len(_tried("harmless")) == 9, "two of the shop, one of each other system, a website, a cache, a database"
+    assert len(_tried("harmless")) == 10, "three of the shop, one of each other system, a website, a cache, a database"
 
 
 def test_variants_that_set_the_same_do_not_agree() -> None:

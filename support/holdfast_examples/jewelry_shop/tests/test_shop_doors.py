@@ -1,0 +1,156 @@
+"""The shop without what only the example has: its profile, its rate limits, and checks that can still fail."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from pydantic import ValidationError
+
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.clients.http import Answer
+from holdfast.profiles import load_profile
+from holdfast_examples.common.tests.shut_doors import promises_by_reach, published
+from holdfast_examples.jewelry_shop.binding import health_pages, other_shops
+from holdfast_examples.jewelry_shop.binding.api import Person, Session
+from holdfast_examples.jewelry_shop.binding.rate_limits import Patience
+from holdfast_examples.jewelry_shop.binding.reasons import SALE, SIGN_IN
+from holdfast_examples.jewelry_shop.binding.sales import books
+from holdfast_examples.jewelry_shop.binding.settings import Own
+from holdfast_examples.jewelry_shop.binding.store import Piece, Store
+from holdfast_examples.jewelry_shop.tests.test_shop_matchers import SHOP
+
+OWN = published("jewelry-shop").own
+ANNA = Person("anna", "x", "TENANT_OWNER")
+
+
+def answer(status: int, body: Any, path: str = SALE) -> Answer:
+    return Answer("POST", path, status, body if isinstance(body, str) else json.dumps(body))
+
+
+class Told:
+    """A way, or a database, that gives these answers in turn."""
+
+    def __init__(self, *answers: Any) -> None:
+        self._answers = iter(answers)
+
+    def send(self, *_: object, **__: object) -> Any:
+        return next(self._answers)
+
+    ask = send
+
+
+class NoWait:
+    def now(self) -> float:
+        return 0.0
+
+    def sleep(self, seconds: float) -> None:
+        del seconds
+
+
+def test_the_promises_that_need_a_door() -> None:
+    whole, in_part, none = promises_by_reach(published("jewelry-shop"))
+    numbers = "104 304 305 401 402 403 404 405 510 606 608 701 804 852 853 854 951 1004 1101 1151"
+    assert none == {f"JS-{number}" for number in numbers.split()}
+    assert len(whole | in_part) == 54
+
+
+def test_the_published_profile_shuts_every_door_and_the_example_none() -> None:
+    doors = [name for name, field in Own.model_fields.items() if field.annotation is bool]
+    assert [door for door in doors if OWN[door] or not load_profile("jewelry-shop").own[door]] == []
+
+
+@pytest.mark.parametrize(
+    ("change", "words"),
+    [
+        ({"platform_api": True}, "add `platform_api: false`"),
+        ({"platform_api": True, "open_shop": []}, "name the `platform_admin`"),
+        ({"open_shop": []}, "give either"),
+        ({"shops": [{"owner": {"user": "anna", "secret": "a/b"}}]}, "give either"),
+    ],
+)
+def test_a_profile_names_exactly_one_way_to_a_shop(change: dict[str, Any], words: str) -> None:
+    with pytest.raises(ValidationError, match=words):
+        Own.model_validate(OWN | change)
+
+
+@pytest.mark.parametrize("limited", [answer(429, {}), answer(403, {}, SIGN_IN), answer(503, "<html>nginx</html>")])
+def test_a_rate_limit_is_waited_out_and_skips_when_it_lasts(limited: Answer) -> None:
+    patience = Patience(NoWait())
+    assert patience.ask(Told(limited, limited, answer(201, {})).send).status == 201
+    assert patience.waited >= 2
+    with pytest.raises(Skipped, match="a rate limit of the shop"):
+        patience.ask(lambda: limited)
+
+
+def test_a_limit_by_the_hour_is_not_waited_for() -> None:
+    with pytest.raises(Skipped):
+        Patience(NoWait()).ask(Told(answer(429, {"rate_limit": "20/h"})).send)
+
+
+@pytest.mark.parametrize("refused", [answer(403, {}), answer(503, {"error": "busy"}), answer(502, "<html></html>")])
+def test_any_other_refusal_is_judged(refused: Answer) -> None:
+    assert Patience(NoWait()).ask(Told(refused).send) is refused
+
+
+@pytest.mark.parametrize("signed_in", [answer(401, {}), answer(200, {"mfa_required": True})])
+def test_a_wrong_account_is_a_mistake_of_the_profile(signed_in: Answer) -> None:
+    with pytest.raises(Unknown, match=r"Correct own\.shops"):
+        other_shops.move_in(Told(signed_in), ANNA, ANNA, "slug", "Goldregen")
+
+
+def test_a_piece_confirmed_without_its_id_must_be_in_the_list() -> None:
+    def id_among(*rows: dict[str, str]) -> str:
+        owner = Session(Told(answer(200, {"results": rows})), "token")
+        return Store(SHOP, owner, owner).id_of({"sku": "RING-1"}, answer(201, {}))
+
+    assert id_among({"sku": "RING-11", "id": "a"}, {"sku": "RING-1", "id": "b"}) == "b"
+    with pytest.raises(Broken, match="not in the stock list"):
+        id_among({"sku": "RING-11", "id": "a"})
+
+
+def test_without_a_history_the_stock_is_recomputed_from_what_was_confirmed() -> None:
+    owner, piece = Session(Told(*[answer(200, {})] * 3), "token"), Piece("r", "RING-1", {"quantity": 10}, {})
+    store = Store(SHOP, owner, owner, [piece], [answer(201, {"items": [{"inventory_item": "r", "quantity": 3}]})])
+    for kind, quantity in (("ADD", 5), ("SET", 30), ("DEDUCT", 2)):
+        store.correct(piece, kind, quantity)
+
+    def complaints(quantity: int) -> Sequence[str]:
+        shops = dict.fromkeys(("tenant_id", "branch_shop", "category_shop"), "t")
+        truth: Any = Told([{"id": "r", "sku": "RING-1", "quantity": quantity, "sold": 3, **shops}], [], [])
+        return books.adds_up().complaints(books.read_books_of(truth, "slug", "t", store.stocked))
+
+    assert not complaints(28)
+    assert "stock unchanged after a confirmed sale" in complaints(31)[0]
+
+
+def plain_pages(ready: int, detailed: int, **unwell: str) -> health_pages.HealthPages:
+    checks: dict[str, Any] = {name: {"status": unwell.get(name, "healthy")} for name in ("database", "cache", "celery")}
+    checks["celery"]["workers"] = ["celery@worker-a"]
+    answers = {path: answer(200, {}, path) for path in ("/health/", "/health/live/", "/health/startup/")}
+    answers["/health/ready/"] = answer(ready, {}, "/health/ready/")
+    answers["/health/detailed/"] = answer(detailed, {"checks": checks}, "/health/detailed/")
+    return health_pages.HealthPages([health_pages.Pages("django-a", answers)], "", ["worker-a"], detailed=False)
+
+
+@pytest.mark.parametrize(
+    ("pages", "missing", "words"),
+    [
+        (plain_pages(200, 200), "", ""),
+        (plain_pages(503, 503, database="unhealthy"), "database", ""),
+        (plain_pages(200, 503, cache="unhealthy", celery="warning"), "cache", ""),
+        (plain_pages(200, 503, database="unhealthy"), "database", "/health/ready/ was answered 200"),
+        (plain_pages(200, 200, celery="warning"), "background worker", "/health/detailed/ was answered 200"),
+        (plain_pages(200, 503, celery="warning"), "cache", "the cache is away and called 'healthy'"),
+        (plain_pages(200, 200, cache="unhealthy"), "", "the cache is called 'unhealthy'"),
+        (replace(plain_pages(200, 200), workers=["worker-b"]), "", "names the workers"),
+    ],
+)
+def test_plain_health_pages_must_tell_the_truth(pages: health_pages.HealthPages, missing: str, words: str) -> None:
+    found = "; ".join(health_pages.tells_the_truth(missing=missing).complaints(pages))
+    assert words in found
+    assert bool(found) == bool(words)
