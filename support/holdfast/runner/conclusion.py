@@ -136,7 +136,7 @@ def catalogue_page(verdict: Verdict | None, run_name: str) -> str:
                 names.get(promise.id, []),
                 judged,
                 run,
-                [Breakage(one.id, one.change) for one in own],
+                [Breakage(one.name, one.change) for one in own],
                 promise.tests,
             )
         )

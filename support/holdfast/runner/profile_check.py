@@ -257,7 +257,7 @@ def _planned(
         return str(_or_error(partial(of(entry).lacking, [tag])))
 
     for file, feature in features_of():
-        subjects = [one for one in subjects_of(str(file), {name: profile}) if not one.missing]
+        subjects = [one for one in subjects_of(str(file), {name: profile}, feature.tags) if not one.missing]
         scenarios = [{str(tag) for tag in one.effective_tags} for one in feature.walk_scenarios()] if subjects else []
         plans = [(tags, waived(tags, today), needs(tags), ", ".join(promise_ids(tags))) for tags in scenarios]
         for subject in subjects:
@@ -274,9 +274,11 @@ def _planned(
 
 
 def _victims(profile: Profile, subject: str) -> Iterable[str]:
-    """A website's workloads, a store with its companions, or everything."""
+    """A website's workloads or the store that it is using, a store with its companions, or everything."""
     if subject in profile.web:
         return profile.web[subject].workloads
+    if subject and subject not in profile.stores:
+        return about(profile, subject).site.uses
     return [subject, *profile.stores[subject].companions(subject)] if subject else profile.entries
 
 

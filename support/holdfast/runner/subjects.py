@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import copy
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -55,9 +55,7 @@ def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) 
     """
     found: list[Any] = []
     for feature in features:
-        subjects = subjects_of(str(feature.filename), profiles)
-        if _OF_EACH_STORE in feature.tags:
-            subjects = [one for subject in subjects for one in _with_each_store(subject, profiles)]
+        subjects = subjects_of(str(feature.filename), profiles, feature.tags)
         found += [_made_for(feature, subject, profiles) for subject in subjects]
     places = [*profiles, ""]
     return sorted(found, key=lambda feature: places.index(subject_of(feature).profile))
@@ -78,8 +76,8 @@ def runs_for(file: str | Path, profile: Profile) -> bool:
     return folder in profile.promises or (is_own(file) and folder not in SYSTEMS)
 
 
-def subjects_of(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
-    """Of whom the feature in this file speaks."""
+def subjects_of(file: str, profiles: Mapping[str, Profile], tags: Collection[str] = ()) -> list[Subject]:
+    """Of whom the feature with these tags in this file speaks."""
     folder = system_of(file)
     if folder == OUTSIDE and not is_own(file):
         return [Subject()]
@@ -94,6 +92,8 @@ def subjects_of(file: str, profiles: Mapping[str, Profile]) -> list[Subject]:
             for name, profile in promising.items()
             for entry in profile.section(folder)
         ]
+    if _OF_EACH_STORE in tags:
+        found = [one for subject in found for one in _with_each_store(subject, profiles)]
     who = "names an entry for it" if promising else "promises it"
     return found or [Subject(missing=f"{folder} is not delivered: no profile of this run {who}")]
 

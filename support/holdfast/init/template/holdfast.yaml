@@ -12,3 +12,5 @@
 #     page: /
 #     contains: Welcome
 #     workloads: [server]
+#     actions:   # each name is a sentence, such as "When a customer opens the price list": journeys.md in the manual
+#       opens the price list: {get: /prices, expect: {contains: EUR}}
