@@ -10,6 +10,7 @@ from typing import Any
 from holdfast.faults.base import Injection
 from holdfast.observer.verdicts import Verdict
 from holdfast.scenario.incident import Judged
+from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
 from holdfast.stores.postgres.view import ClusterView
@@ -40,7 +41,7 @@ def lost_copy() -> PostgresFailover:
 def succession(by: str = "db-1", *, planned: bool = False) -> PostgresFailover:
     """db-0 has led on timeline 4; since then this member has confirmed sales, on timeline 5."""
     made = customers.failover([replace(one, answered_by=by) for one in attempts(SALES, 5.0)])
-    made.planned = planned
+    made.planned, made.traffic.run.journal.rates[DIRECT] = planned, customers.RATE
     return made
 
 

@@ -30,9 +30,9 @@ from support.tests.controls.control import fake
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.journeys.shop import PASSWORDS, Shop, opened
 
-RATE = 100.0  # attempts a second
+RATE = 50.0  # attempts a second
 WITHIN_S = 30.0
-SECRETS = {"clerk": {"password": PASSWORDS["clerk"], "former": "what-it-once-was"}, "passwords": PASSWORDS}
+SECRETS = {"clerk": {"password": PASSWORDS["clerk"], "former": "what-it-once-was"}, "passwords": {**PASSWORDS}}
 
 # Those of the manual's first journey.
 API = yaml.safe_load("""
@@ -180,6 +180,8 @@ def laboratory(folder: Path) -> Iterator[Lab]:
         patch.object(visitors, "DOING", quick),
         patch.object(records, "SHOWN_S", 0.05),
         patch.object(run, "LOOK_S", 0.02),
+        patch.object(repeated, "SHOWN_S", 0.05),
+        patch.object(read_back, "SHOWN_S", 0.05),
     ):
         lab = Lab(shop, Cluster(port), folder, [])
         try:

@@ -77,9 +77,10 @@ class Customer:
         values = ChainMap(done.values, session["values"], self._session["values"], self._secrets)
         browser = Browser(self._site, done.cookies, done.headers, time.monotonic() + within, cache=cache)
         sent, mine = set[int](), any(step["signs_in"] for step in steps)
-        hidden, cookies = self._hidden(done, values, steps), _cookies(done)
+        hidden, cookies = set[str](), _cookies(done)
         for number, step in enumerate(steps):
             browser.wrote, browser.patient = False, (patient or bool(sent)) and TOO_MANY not in step["expect"]["status"]
+            hidden |= self._hidden(done, values, steps)  # the answer may take a cookie away, and show it
             try:
                 _give(step, values, seq)
                 _note(done, await _until_right(browser, step, values), values)

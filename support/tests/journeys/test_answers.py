@@ -1,0 +1,124 @@
+"""Every form of `expect` and `keep` holds for a right answer and fails for a wrong one."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Broken
+from support.tests.journeys.lab import Lab, laboratory
+from support.tests.journeys.shop import Told
+
+LINES = [{"name": 'O\'Neill "jr" \\', "price": 5}, {"name": "b", "price": 30}]
+ORDER = {"id": 7, "status": "confirmed", "total": "19.90", "paid": True, "note": None, "city": "Köln", "none": ""}
+JSON = Told(201, {**ORDER, "tags": ["a", 2], "lines": LINES}, [("Content-Type", "application/json")])
+HTML = Told(
+    200,
+    '<meta name="csrf-token" content="m1"><input name=csrf value="f&amp;1"><input name=next>'
+    '<a href="/rows/3">a+b</a><a href="/rows/4">aab</a> Fish &amp; chips',
+    [("Location", "/pages/12?x=1"), ("Set-Cookie", "one=1"), ("Set-Cookie", "two=2; Path=/")],
+)
+VALUES = {"n": 7, "odd": LINES[0]["name"], "sum": "a+b", "yes": "true"}
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
+    with laboratory(tmp_path_factory.mktemp("agent")) as found:
+        found.shop.pages = {"GET /json": JSON, "GET /html": HTML, "POST /kept": Told()}
+        yield found
+
+
+def looks(lab: Lab, path: str, **more: Any) -> None:
+    lab.scenario({"looks": {"get": path, "values": VALUES, **more}}).does("Ann", "looks")
+
+
+@pytest.mark.parametrize(
+    ("path", "key", "right", "wrong", "told"),
+    [
+        ("/json", "status", [200, 201], 200, "status 200\nSeen:      status 201"),
+        ("/api/orders", "status", 401, [], "a status from 200 to 299"),
+        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'an answer with "Bonn"'),
+        ("/json", "lacks", "Bonn", "Köln", 'an answer without "Köln"'),
+        ("/html", "contains", "Fish & chips", "Fish and chips", "a+b aab Fish & chips"),
+        ("/html", "lacks", ["x{n}"], ["x{n}", "Fish & chips"], "without"),
+        ("/json", "headers", {"content-type": "json"}, {"Content-Type": "html"}, "Seen:      application/json"),
+        ("/html", "headers", {"Set-Cookie": "one="}, {"X-Cache": ""}, "no such header"),
+        ("/html", "json", {}, {"$.errors": {"exists": False}}, "nothing there"),
+        ("/html", "json", {}, {"$[*]": {"count": 0}}, "nothing there"),
+    ],
+)
+def test_an_expectation(lab: Lab, path: str, key: str, right: Any, wrong: Any, told: str) -> None:
+    looks(lab, path, expect={key: right})
+    with pytest.raises(Broken) as broken:
+        looks(lab, path, expect={key: wrong})
+    assert told in str(broken.value)
+
+
+@pytest.mark.parametrize(
+    ("path", "right", "wrong"),
+    [
+        ("$.status", "confirmed", "confirm"),
+        ("$.id", "{n}", 8),
+        ("$.id", "7", "seven"),
+        ("$.total", 19.9, 19),
+        ("$.paid", True, 1),
+        ("$.paid", "{yes}", "false"),
+        ("$.note", None, ""),
+        ("$.note", {"equals": None}, {"not": None}),
+        ("$.note", {"count": 0}, {"count": 1}),
+        ("$.tags", ["a", 2], ["a"]),
+        ("$.lines[1]", {"equals": LINES[1]}, {"equals": {"name": "b"}}),
+        ("$.status", {"not": "failed"}, {"not": "confirmed"}),
+        ("$.status", {"contains": "firm"}, {"contains": "fail"}),
+        ("$.tags", {"contains": 2}, {"contains": ","}),
+        ("$.status", {"matches": "^con.*d$"}, {"matches": "^firm"}),
+        ("$.total", {"at_least": 19.9, "at_most": 20}, {"at_least": 10, "at_most": 19}),
+        ("$.id", {"at_least": "{n}"}, {"at_least": 8}),
+        ("$.status", {"exists": True}, {"at_most": 1}),
+        ("$.lines", {"count": 2}, {"count": 1}),
+        ("$.lines[*].price", 30, {"not": 30}),
+        ("$.lines[*].price", {"at_most": 30}, {"at_most": 20}),
+        ("$.lines[*].price", {"at_least": 5}, {"at_least": 10}),
+        ("$.lines[?@.name == '{odd}']", {"count": 1}, {"count": 0}),
+        ('$.lines[?@.name == "{odd}"]', {"count": 1}, {"exists": False}),
+        ("$.lines[?@.price > {n}].name", "b", "{odd}"),
+        ("$.typo", {"exists": False}, {"exists": True}),
+        ("$.typo", {"count": 0}, {"not": "failed"}),
+        ("$.typo", {"count": 0}, None),
+    ],
+)
+def test_a_comparison(lab: Lab, path: str, right: Any, wrong: Any) -> None:
+    looks(lab, "/json", expect={"json": {path: right}})
+    with pytest.raises(Broken, match=r"Expected:  \$"):
+        looks(lab, "/json", expect={"json": {path: wrong}})
+
+
+@pytest.mark.parametrize(
+    ("path", "right", "value", "wrong"),
+    [
+        ("/json", "$.id", 7, "$.order.id"),
+        ("/json", "$.lines[1]", LINES[1], "$.note"),
+        ("/json", "$.lines[?@.name == '{odd}'].price", 5, "$.none"),
+        ("/json", {"json": "$.total", "regex": r"\.(\d+)"}, "90", {"json": "$.total", "regex": ","}),
+        ("/html", {"header": "location"}, "/pages/12?x=1", {"header": "ETag"}),
+        ("/html", {"header": "Location", "regex": r"/pages/(\d+)"}, "12", {"header": "Location", "regex": r"s(\d*)"}),
+        ("/html", {"cookie": "one"}, "1", {"cookie": "three"}),
+        ("/html", {"field": "csrf"}, "f&1", {"field": "token"}),
+        ("/html", {"field": "next"}, "", "$.id"),
+        ("/html", {"field": "csrf-token"}, "m1", {"field": "csrf-token", "regex": "x"}),
+        ("/html", {"regex": r'rows/(\d+)">{sum}<'}, "3", {"regex": r'rows/(\d+)">{n}<'}),
+        ("/html", {"regex": r"rows/\d{1,2}"}, "rows/3", {"regex": "(x)?rows"}),
+    ],
+)
+def test_a_value_that_is_kept(lab: Lab, path: str, right: Any, value: Any, wrong: Any) -> None:
+    actions = {
+        "looks": {"get": path, "values": VALUES, "keep": {"it": right}},
+        "tells": {"post": "/kept", "json": ["{it}"]},
+    }
+    lab.scenario(actions).does("Ann", "looks and tells")
+    assert lab.shop.asked[-1].body.decode() == json.dumps([value])
+    with pytest.raises(Broken, match="Expected:  a value for it"):
+        looks(lab, path, keep={"it": wrong})

@@ -1,0 +1,142 @@
+"""Who does what with which values: parameters, tables, several customers, steps and waiting."""
+
+from __future__ import annotations
+
+import re
+import uuid
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.profiles import Profile
+from support.tests.journeys.lab import API, ORDERS, Lab, changed
+from support.tests.journeys.shop import Told, opened
+
+EACH = changed(API, "signs in", json={"user": "{customer}", "password": "{secret:passwords/{customer}}"})
+EACH["is not shown the order"] = {"get": "/api/orders/{order}", "expect": {"status": 404}}
+
+
+def bodies(lab: Lab) -> list[Any]:
+    return [one.json for one in lab.shop.asked if one.method == "POST"]
+
+
+@pytest.mark.parametrize(
+    ("sentence", "sent"),
+    [
+        ("buys 2 rings", [2]),
+        ("buys 1.5 ring", [1.5]),
+        ("buys 007 rings", ["007"]),
+        ('buys "2" rings', ["2"]),
+        ('buys "red, and white" rings and buys gold rings', ["red, and white", "gold"]),
+        ('writes an item "salt and pepper", writes a item "", and buys 3 rings', ["salt and pepper", "", 3]),
+        ("buys no rings", ["nothing"]),
+    ],
+)
+def test_a_sentence_gives_its_values(lab: Lab, sentence: str, sent: list[Any]) -> None:
+    lab.shop.hook, action = lambda _: Told(), {"post": "/x", "json": "{it}"}
+    actions = {"buys {it} ring(s)": action, 'writes a/an item "{it}"': action}
+    lab.scenario({**actions, "buys no rings": {"post": "/x", "json": "nothing"}}).does("Ann", sentence)
+    assert bodies(lab) == sent
+
+
+def test_a_table_is_done_row_by_row_and_wins_over_the_action_s_values(lab: Lab) -> None:
+    lab.shop.hook = lambda _: Told()
+    values = {"label": "{pieces} in {ring_colour}", "ring_colour": "brass", "size": 50}
+    scenario = lab.scenario({ORDERS: {"post": "/x", "json": ["{label}", "{size}", "{ring_colour}"], "values": values}})
+    scenario.does("Ann", "orders 1 ring", ["ring colour", "size"], ["gold", "52"], ["silver", "60"])
+    scenario.does("Ann", "orders 2 rings", ["ring colour"], ["tin"])
+    assert bodies(lab) == [["1 in gold", 52, "gold"], ["1 in silver", 60, "silver"], ["2 in tin", 50, "tin"]]
+
+
+def test_one_wrong_row_is_enough(lab: Lab) -> None:
+    scenario = lab.scenario({"reads": {"get": "/", "expect": {"contains": "{word}"}, "values": {"word": "x"}}})
+    with pytest.raises(Broken, match='with "Bakery"'):
+        scenario.does("Ann", "reads", ["word"], ["Shop"], ["Bakery"], ["Shop"])
+
+
+def test_an_id_stays_until_something_is_created_again(lab: Lab) -> None:
+    lab.shop.public = True
+    scenario = lab.scenario(changed(API, ORDERS, headers={"X-Uuid": "{uuid}", "X-Prefix": "{prefix}"}))
+    scenario.does("Ann", "orders 1 ring, sees the order and orders 2 rings")
+    scenario.does("Ann", "sees the order")
+    first, second = (one["reference"] for one in lab.shop.orders)
+    assert [one.query["reference"] for one in lab.shop.asked if one.query] == [first, second]
+    posts = [one.headers for one in lab.shop.asked if one.method == "POST"]
+    assert len({uuid.UUID(one["X-Uuid"]) for one in posts}) == len({first, second}) == 2
+    assert all(re.fullmatch("hf[a-z0-9]{17}", one) and one.startswith(posts[0]["X-Prefix"]) for one in (first, second))
+
+
+def test_each_customer_has_a_session_and_may_ask_for_the_latest_order_of_another(lab: Lab) -> None:
+    scenario = lab.scenario({**EACH, "searches": {"get": "/api/orders?reference={id}"}})
+    scenario.does("Bob", "signs in")
+    scenario.does("Alice", "signs in")
+    for number in (1, 2):
+        scenario.does("Alice", "orders 1 ring")
+        scenario.does("Bob", "is not shown the order and searches")
+        assert lab.shop.asked[-2].path == f"/api/orders/{number}"
+        assert lab.shop.asked[-1].query == {"reference": lab.shop.orders[-1]["reference"]}
+    with pytest.raises(Broken, match="Expected:  status 404"):
+        scenario.does("Alice", "is not shown the order")
+    scenario.does("Bob", "orders 3 rings")
+    scenario.does("Alice", "sees the order")
+    assert [one["user"] for one in lab.shop.orders] == ["alice", "alice", "bob"]
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_who_is_who(lab: Lab) -> None:
+    lab.shop.hook = lambda asked: Told(200, "", [("Set-Cookie", "known=1")] * (asked.method == "POST"))
+    scenario = lab.scenario({"calls": {"post": "/x", "json": "{customer}"}})
+    for who in ("a customer", "The customer", "another customer", "the other customer", "an editor", "Zoë"):
+        scenario.does(who, "calls")
+    assert bodies(lab) == ["customer", "customer", "othercustomer", "othercustomer", "editor", "zoë"]
+    assert [bool(one.cookies) for one in lab.shop.asked[1:]] == [False, True, False, True, False, False]
+
+
+def test_what_a_sign_in_keeps_is_never_shared(lab: Lab) -> None:
+    scenario = lab.scenario({**API, "lists": {"get": "/api/orders", "headers": {"X-Key": "{token}"}}})
+    scenario.does("Alice", "signs in and lists")
+    with pytest.raises(Unknown, match=r'needs \{token\}.*"signs in" must come before it'):
+        scenario.does("Bob", "lists")
+
+
+def test_an_action_of_several_steps_passes_its_values_on(lab: Lab) -> None:
+    actions = {**API, "shops for {n}": {"steps": ["signs in", "orders {n} rings", "sees the order", "orders 9 rings"]}}
+    lab.scenario(actions).does("Ann", "shops for 4")
+    assert [one["quantity"] for one in lab.shop.orders] == [4, 9]
+    assert len({one["reference"] for one in lab.shop.orders}) == 2
+
+
+def test_the_first_wrong_answer_ends_a_sentence(lab: Lab) -> None:
+    with pytest.raises(Broken, match=r"Action: +orders 1 ring"):
+        lab.scenario(API).does("Ann", "orders 1 ring and signs in")
+    assert lab.shop.lines("POST") == ["POST /api/orders"]
+
+
+@pytest.mark.parametrize("by_sentence", [False, True])
+def test_work_in_the_background_is_waited_for(lab: Lab, *, by_sentence: bool) -> None:
+    lab.shop.hook = lambda _: Told(200, {"done": len(lab.shop.lines("GET /job")) > 2})
+
+    def waits(seconds: float, path: str) -> None:
+        looks = {"get": path, "expect": {"json": {"$.done": path == "/job"}}, "wait_s": seconds * (not by_sentence)}
+        scenario = lab.scenario({"begins": {"post": "/job"}, "looks": looks})
+        scenario.does("Ann", "begins and looks", within=seconds * by_sentence)
+
+    waits(30, "/job")
+    assert [line for line in lab.shop.lines() if "job" in line] == ["POST /job", *["GET /job"] * 3]
+    with pytest.raises(Broken, match=r"equals false within 0.2 s\nSeen: +true"):
+        waits(0.2, "/never")
+
+
+def test_the_first_website_with_an_action_is_meant(lab: Lab) -> None:
+    with opened() as other:
+        sites = {
+            "shop": {"url": f"http://127.0.0.1:{lab.shop.port}", "actions": {"looks": {"get": "/login/"}}},
+            "office": {"url": f"http://127.0.0.1:{other.port}", "actions": {"looks": {"get": "/x"}, **API}},
+        }
+        scenario = lab.scenario_of(
+            Profile.model_validate({"promises": [], "cluster": {"namespace": "x"}, "web": sites})
+        )
+        scenario.does("Ann", "looks")
+        scenario.does("Ann", "signs in")
+    assert (lab.shop.lines()[1:], other.lines()[1:]) == (["GET /login/"], ["POST /api/login"])
