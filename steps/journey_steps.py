@@ -8,26 +8,26 @@ from holdfast.scenario.world import BehaveContext
 from holdfast.web.journeys import doing
 
 
-@given("again and again {who:Somebody} {action:Action}")
+@given("again and again {who:Somebody} {action:SiteAction}")
 def somebody_keeps_doing(context: BehaveContext, who: str, action: str) -> None:
     """Many do the same all the time, whatever happens to the system, each from where this one has got to."""
     doing.repeat(context.world, who, action, context.table)
 
 
-@given("{who:Somebody} {action:Action}")
-@when("{who:Somebody} {action:Action}")
+@given("{who:Somebody} {action:SiteAction}")
+@when("{who:Somebody} {action:SiteAction}")
 def somebody_does(context: BehaveContext, who: str, action: str) -> None:
     """Once, or once for each row of a table; every answer must be as the action expects."""
     doing.demand_done(context.world, who, action, context.table)
 
 
-@then("{who:Somebody} {action:Action}")
+@then("{who:Somebody} {action:SiteAction}")
 def somebody_sees(context: BehaveContext, who: str, action: str) -> None:
     """The answer is as the action expects, for each row of a table."""
     doing.demand_done(context.world, who, action, context.table)
 
 
-@then("{who:Somebody} {action:Action} within {limit:Duration}")
+@then("{who:Somebody} {action:SiteAction} within {limit:Duration}")
 def somebody_sees_in_time(context: BehaveContext, who: str, action: str, limit: Duration) -> None:
     """The same, but the last request is repeated until then: for work that is done in the background."""
     doing.demand_done(context.world, who, action, context.table, limit)

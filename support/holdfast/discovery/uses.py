@@ -10,8 +10,10 @@ from functools import cache
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.workload import Found, Workload
 
-# A name where a host stands: alone, in a list, in a URL or after host=; not a URL's scheme or user.
-_HOST = re.compile(r"(?<![\w./-])(?://)?([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)")
+_NAME = re.compile(r"(?<![\w.-])([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)(:\d)?")
+# What stands before a host: the beginning of a URL, or a word such as host= or --server.
+_BEFORE = re.compile(r"""(//|@|((host|addr|server|endpoint)\w*|\s-h)["']?[\s=:,]+["'\[(]*)$""", re.IGNORECASE)
+_REACH = 40  # characters in which that is looked for
 _NO_HOST = re.compile(r"(USER(NAME)?|(?<!HOST)NAME|DB|DATABASE|ENGINE|TYPE|DRIVER|BACKEND|CLIENT|PASSWORD|PREFIX)$")
 _WHY = "their Services or Secrets are named in the settings of its pods; WB-111 crashes each"
 
@@ -52,17 +54,26 @@ def _signs(store: Found) -> Iterator[str]:
             yield f"secret {place.partition('/')[0]}"
 
 
+def _hosts(text: str, alone: set[str], namespace: str) -> Iterator[str]:
+    """The Services of this namespace that stand where a host does. `alone`: whole values of variables."""
+    for one in _NAME.finditer(text):
+        name, domain, port = one.groups()
+        if re.search(r"-\d+$", name) and domain and not f"{domain}.".startswith(f".{namespace}."):  # a pod of one
+            name, dot, rest = domain[1:].partition(".")
+            domain = dot + rest
+        placed = port or one[0] in alone or _BEFORE.search(text[max(0, one.start() - _REACH) : one.start()])
+        if re.fullmatch(rf"\.{re.escape(namespace)}(\.svc(\..+)?)?", domain) if domain else placed:
+            yield name
+
+
 def _named_by(one: Workload) -> set[str]:
     """Hosts of its own namespace, and Secrets."""
     found = set[str]()
     for container in one.containers:
         sources = Sources(one.around, one.template, container)
-        values = [value for name, value in sources.settings.items() if not _NO_HOST.search(name.upper())]
-        for name, domain in _HOST.findall("\n".join([*values, sources.command, sources.files()])):
-            if not domain or f"{domain}.".startswith(f".{one.around.name}."):
-                found.add(name)
-            else:  # a pod of a headless Service
-                found.update(domain.split(".")[1:2])
+        settings = sources.settings
+        alone = {word for name, its in settings.items() if not _NO_HOST.search(name.upper()) for word in its.split(",")}
+        found.update(_hosts("\n".join([*settings.values(), sources.command, sources.files()]), alone, one.around.name))
         references = [its.get("valueFrom", {}).get("secretKeyRef") for its in container.get("env", [])]
         references += [its.get("secretRef") for its in container.get("envFrom", [])]
         found |= {f"secret {reference['name']}" for reference in references if reference}

@@ -53,10 +53,10 @@ def _in_journey(scenario: Any, subjects: Sequence[_Subject], known: StepRegistry
     steps = []
     for step in scenario.all_steps:
         first = known.find_step_definition(step)
-        of_actions = (one for one in known.steps[step.step_type] if ":Action}" in one.pattern)
+        of_actions = (one for one in known.steps[step.step_type] if ":SiteAction}" in one.pattern)
         if not (match := next(filter(None, (one.match(step.name) for one in of_actions)), None)):
             continue
-        if ":Action}" in first.pattern:
+        if ":SiteAction}" in first.pattern:
             steps.append((step, match))
         elif not vocabulary.owners_of(first.location.filename):  # a system's own steps may share words with its actions
             yield f'{step.location}: "{step.name}" is a shipped sentence, too. Give the action another name.'
@@ -87,7 +87,8 @@ class _Subject:
         has |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
         named = [noun for noun in has if whole_words([noun]).search(sentence)]
         missing = [noun for noun in named if not has[noun]]
-        either = any(f"{one} and {other}" in sentence for one in named for other in named)  # "every database and cache"
+        pairs = (f"{one} {joint} {other}" for one in named for other in named for joint in ("and", "or"))
+        either = any(pair in sentence for pair in pairs)  # "every database and cache"
         return missing[0] if missing and not (either and missing != named) else ""
 
 

@@ -66,7 +66,7 @@ def _where(step: Any) -> str:
 def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
     """Gives a paragraph for each parameter type: its words, or the docstring of an open type."""
     lists: dict[str, Iterable[str]] = {**closed_lists(system)}
-    lists["Action"] = doing.names(registered().profiles) or ["(the profile names no `actions` of a website)"]
+    lists["SiteAction"] = doing.names(registered().profiles) or ["(the profile names no `actions` of a website)"]
     lists["Victim"] = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims(system)]
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:

@@ -263,7 +263,7 @@ def register(scope: Scope | None = None) -> None:
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
     behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_who)
-    behave.register_type(Action=parse.with_pattern(doing.pattern(scope.profiles))(lambda text: text))
+    behave.register_type(SiteAction=parse.with_pattern(doing.pattern(scope.profiles))(lambda text: text))
 
 
 def register_meanwhile() -> None:

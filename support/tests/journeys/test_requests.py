@@ -31,7 +31,8 @@ PAGE = """
   <textarea name=text>
 two
 lines &lt;b&gt;</textarea> <textarea name=empty></textarea>
-  <button type=button name=menu>...</button> <input type=submit name=save value=Save> <button name=drop value=1>x</button>
+  <button type=button name=menu>...</button>
+  <input type=submit name=save value=Save> <button name=drop value=1>x</button>
 </form>
 <form action=/search><input name=q><input type=hidden name=page value=1></form>
 """

@@ -83,7 +83,7 @@ def holdfast(folder: Path, *words: str, profile: str = "") -> str:
 def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, page: Path, profile: str) -> None:
     holdfast(tmp_path, "init")
     (tmp_path / "steps" / "page_steps.py").write_text(blocks(DOCS / "extending.md", "python")[0])
-    (text,) = blocks(page, "gherkin")
+    text = blocks(page, "gherkin")[0]  # support/tests/journeys runs the README's second
     whole = text if text.startswith("Feature:") else f"Feature: An example\n{text}"
     (tmp_path / "features" / "shown.feature").write_text(whole)
     told = holdfast(tmp_path, "test", "--dry-run", "features/shown.feature", profile=profile)
