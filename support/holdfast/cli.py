@@ -119,7 +119,7 @@ def _discover(options: argparse.Namespace) -> int:
 def _init(options: argparse.Namespace) -> int:
     from holdfast.init import init
 
-    for line in init(partial(_discovered, options.namespace, print) if options.namespace else None):
+    for line in init(partial(_discovered, options.namespace, print) if options.namespace else None, options.openapi):
         print(line)
     return ExitCode.OK
 
@@ -208,6 +208,7 @@ def _parser() -> argparse.ArgumentParser:
         "init", "create holdfast.yaml, features/, steps/ and behave's settings here; overwrites nothing", _init
     )
     init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
+    init.add_argument("--openapi", metavar="FILE", help="draft a website's actions from this OpenAPI or Swagger file")
     up = command("up", "create or restart a local cluster, and deploy an example system to it", cluster_commands.up)
     up.add_argument("--system", help=f"example system to deploy, or `all` (without --with: {default_example()})")
     up.add_argument(

@@ -3,26 +3,40 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from itertools import count
+from os.path import lexists
 from pathlib import Path
 
 from behave.configuration import config_filenames
 
 from holdfast.base.paths import PROFILE_FILE
+from holdfast.init.openapi import drafted
 
 _TEMPLATE = Path(__file__).with_name("template")
 _IGNORED = "results/\nruns/\nlatest/\nproofs/\nhistory.jsonl\n"
 
 
-def init(discovered: Callable[[], str] | None) -> Iterator[str]:
-    """Writes what is missing, and yields a line for each file. `discovered` returns the text of the profile."""
+def init(discovered: Callable[[], str] | None, openapi: str | None = None) -> Iterator[str]:
+    """Writes what is missing, and yields a line for each file. `discovered` returns the text of the profile.
+
+    The draft from the file `openapi` becomes the profile, or lies beside it where there is another.
+    """
+    draft = None if openapi is None else drafted(openapi)  # first: if it fails, nothing is written
     names = [PROFILE_FILE, "environment.py", "behave.ini", "features/example.feature", "steps/example_steps.py"]
     files = {name: (_TEMPLATE / name).read_text(encoding="utf-8") for name in names} | {"reports/.gitignore": _IGNORED}
     profile = Path(PROFILE_FILE)
-    if discovered and (not profile.exists() or profile.read_bytes() == files[PROFILE_FILE].encode()):
+    free = not profile.exists() or profile.read_bytes() == files[PROFILE_FILE].encode()
+    if discovered and free:
         files[PROFILE_FILE] = discovered()  # first: if it fails, nothing is written
         profile.unlink(missing_ok=True)  # our own template, unchanged
     elif discovered:
         yield f"{PROFILE_FILE} exists, so the namespace was not read: `holdfast discover` prints a profile of it."
+    if draft and free and not discovered:
+        files[PROFILE_FILE] = draft.profile
+        profile.unlink(missing_ok=True)
+    elif draft:
+        files[beside := _place_for(draft.profile)] = draft.profile
+        draft.lines.append(f"Copy the `actions` that you need from {beside} below your website in {PROFILE_FILE}.")
     if any(Path("features").rglob("*.feature")):
         del files["features/example.feature"], files["steps/example_steps.py"]
     if Path("features/environment.py").exists():
@@ -45,7 +59,14 @@ def init(discovered: Callable[[], str] | None) -> Iterator[str]:
             yield f"created {name}"
         except FileExistsError:
             yield f"kept    {name}"
+    yield from draft.lines if draft else ()
     yield "Next: `holdfast profile check`, then `holdfast test --tags @smoke`."
+
+
+def _place_for(draft: str) -> str:
+    """The first name that is free, or whose file has this very draft."""
+    names = (Path(f"holdfast.openapi{f'-{number}' * (number > 1)}.yaml") for number in count(1))
+    return next(one for one in names if not lexists(one) or (one.is_file() and one.read_bytes() == draft.encode())).name
 
 
 def _behave_settings() -> dict[str, str]:
