@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -12,6 +13,8 @@ from holdfast.init import init
 from holdfast.profiles import load_profile
 
 DOCUMENT = "openapi: 3.0.3\ninfo: {title: Till}\npaths: {/rings: {get: {responses: {200: {}}}}}\n"
+_BODY = {"content": {"application/json": {"example": {"k" * 1500: 1}}}}  # a key that is too long for YAML
+UNWRITABLE = {"openapi": "3.0.3", "paths": {"/a": {"put": {"requestBody": _BODY}}}}
 COMMAND = ["init", "--openapi", "api.yaml"]
 
 
@@ -61,8 +64,10 @@ def test_it_lies_beside_a_discovered_profile() -> None:
         ("<!doctype html><title>Swagger UI</title>", "it is a web page"),
         ('{"openapi": "3.0.0",\n"paths": {', "it is not JSON in line 2"),
         ('{"openapi": "3.0.0",\n// mine\n"paths": {}}', "it is not JSON in line 2"),
+        ('// mine\n{"openapi": "3.0.0"}', "it begins with a comment"),
         ("openapi: 3.0.0\npaths:\n\t/a: {}", "line 3 is indented with a tab"),
         ('{"a": ' * 5000 + "1" + "}" * 5000, "nested deeper than the limit"),
+        (json.dumps(UNWRITABLE), "the draft has a mistake: it is not YAML"),
         ('{"swaggerVersion": "1.2"}', "it is of version '1.2'. Convert it"),
         ("openapi: 3.0.0\npaths: [a]", "it has no operations under `paths`"),
         ("openapi: 3.0.0\npaths: {/a: {$ref: a.yaml}}", "/a: it refers to a.yaml, and it cannot be read"),

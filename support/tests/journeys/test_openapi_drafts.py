@@ -146,6 +146,7 @@ def test_required_parameters_have_their_example_or_stand_in_the_sentence(site: D
         ({"example": {"id": 7, "title": "Ring", "note": None}}, {"title": "{id}"}),
         ({"allOf": [fields("a", a=NUMBER), {"oneOf": [fields("b", b={"const": "x"})]}]}, {"a": 1, "b": "x"}),
         (fields("a", a={"type": "array", "minItems": 2, "items": NUMBER}), {"a": [1, 1]}),
+        (fields("a", "b", a=NUMBER | {"minimum": "18"}, b=NUMBER | {"example": "7"}), {"a": 18, "b": 7}),
         (ref("Chain"), {"size": 1, "next": None}),
         (ref("Itself"), {"a": 1}),
     ],

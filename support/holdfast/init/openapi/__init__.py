@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
+from unicodedata import normalize
 
 import yaml
 
@@ -41,7 +42,8 @@ def drafted(file: str) -> Drafted:
         raise refusal(
             file, why or "it has no operations under `paths`", "Name the API's main document, or mend this one."
         )
-    title = re.findall("[a-z0-9]+", text(mapping(document.top.get("info")).get("title")).lower())
+    unaccented = normalize("NFKD", text(mapping(document.top.get("info")).get("title"))).encode("ascii", "ignore")
+    title = re.findall("[a-z0-9]+", unaccented.decode().lower())
     site = "-".join(title[:2])[:40].strip("-") if title and title[0][0].isalpha() else "site"
     origin = server(document)[0]
     url = origin if origin and not _LOCAL.search(origin) else f"http://{site}"
@@ -120,5 +122,7 @@ def _demand_loadable(file: str, profile: str) -> None:
         try:
             load_profile(str(trial))
         except Refusal as error:
-            why = " ".join(str(error).replace(str(trial), "that was drafted").split()).rstrip(".")
-            raise refusal(file, why, "Try a copy of the document that has only the paths you need.") from error
+            why = " ".join(str(error).split()).removeprefix("The profile").partition("draft.yaml")[2].rstrip(".")
+            raise refusal(
+                file, f"the draft{why}", "Try a copy of the document that has only the paths you need."
+            ) from error

@@ -11,6 +11,7 @@ from typing import Any
 
 from holdfast.init.openapi.files import Document, Object, Unusable, listed, mapping, text
 from holdfast.profiles.actions import PLACEHOLDER
+from holdfast.profiles.sentences import value_of
 
 ID = "{id}"
 
@@ -84,8 +85,13 @@ def takes_id(schema: Object) -> bool:
     return schema["type"] == "string" and fits and not bound
 
 
+def _as_number(given: Any) -> Any:
+    """Some generators write every number as a text."""
+    return value_of(given) if isinstance(given, str) else given
+
+
 def _number(schema: Object, key: str, usual: float) -> Any:
-    given = schema.get(key)
+    given = _as_number(schema.get(key))
     return given if isinstance(given, int | float) and not isinstance(given, bool) and abs(given) < 1e15 else usual
 
 
@@ -99,9 +105,10 @@ class Examples:
 
     def given(self, holder: Object) -> Any:
         """What the document itself offers for a parameter or a body; None if nothing."""
-        for part in (holder, flat(self.document, holder.get("schema"))):
+        schema = flat(self.document, holder.get("schema"))
+        for part in (holder, schema):
             if (found := next((one for one in self._offered(part) if one is not None), None)) is not None:
-                return literal(found)
+                return literal(_as_number(found) if schema["type"] in ("integer", "number") else found)
         return None
 
     def _offered(self, part: Object) -> Iterator[Any]:

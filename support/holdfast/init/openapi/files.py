@@ -102,6 +102,8 @@ def _parsed(file: Path) -> Any:
     start = data[:2000].decode(json.detect_encoding(data), errors="replace").lstrip()
     if start.startswith("<"):
         raise Unreadable("it is a web page or XML; a page of Swagger UI links to the document below its title")
+    if start.startswith(("//", "/*")):
+        raise Unreadable("it begins with a comment, which JSON does not allow: remove it")
     if len(data) > _MOST_BYTES or not start.startswith("{"):
         return _yaml(file)
     try:

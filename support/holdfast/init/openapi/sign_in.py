@@ -53,7 +53,8 @@ class SignIn:
     def actions(self, page: str) -> Iterator[tuple[str, Object, Operation | None]]:
         """Name, action and the operation that it stands for; the most used first. `page` needs no parameter."""
         used = [one for one, _ in Counter(filter(None, map(self.needed, self.operations))).most_common()]
-        used = used or sorted(((name,) for name in self._schemes), key=self._effort)[:1]
+        each: list[tuple[str, ...]] = [(name,) for name in self._schemes]
+        used = used or sorted(each, key=self._effort)[:1]
         used = [one for one in used if any(self._schemes[name]["way"] != "query" for name in one)]
         for place, names in enumerate(used or [()]):
             action, login = self._action(names, page)
