@@ -20,6 +20,7 @@ from holdfast.clusters.embedded import system_images
 from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.clusters.systems import ALL, LABEL, SETUPS, System
 from holdfast.profiles import known_profiles, load_profile
+from holdfast.profiles.actions import placeholders
 
 SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda one: one.name)
 Object = dict[str, Any]
@@ -82,7 +83,9 @@ def test_its_profile_describes_what_is_delivered(setup: System) -> None:
     for entry in profile.entries.values():
         assert sum(_size(workloads[f"{entry.kind}/{name}"]) for name in entry.names) == entry.least
         assert entry.kind == "Cluster" or services >= set(entry.services)  # an operator makes the Services, too
-    passwords = [*_named(profile.model_dump(), "secret"), *_named(profile.model_dump(), "password")]
+    whole = profile.model_dump()
+    passwords = [one for key in ("secret", "password") for one in _named(whole, key) if isinstance(one, str)]
+    passwords += [one.removeprefix("secret:") for one in placeholders(whole) if one.startswith("secret:")]  # of actions
     made = {f"{name}/{key}" for name, keys in setup.secrets.items() for key in keys}
     assert made >= {place for place in passwords if place}
 
