@@ -69,17 +69,6 @@ def _address(text: str) -> str:
     return text
 
 
-def _plain(given: Any) -> Any:
-    """Refuses what YAML has read as something that JSON does not have."""
-    if isinstance(given, dict) and (odd := [key for key in given if not isinstance(key, str)]):
-        raise ValueError(f"YAML reads a key as {odd[0]}, not as a text: put it in quotes")
-    if not isinstance(given, dict | list | str | int | float | None):
-        raise ValueError(f"YAML reads {given} as a {type(given).__name__}, which JSON does not have: put it in quotes")
-    for one in given.values() if isinstance(given, dict) else given if isinstance(given, list) else ():
-        _plain(one)
-    return given
-
-
 def _name(text: str) -> str:
     if not re.fullmatch(r"[A-Za-z_]\w*", text, re.ASCII):
         raise ValueError(f"{text!r} is no name of a value: use letters, digits and _")
@@ -112,7 +101,6 @@ Text = Annotated[str, BeforeValidator(_text)]
 Words = Annotated[Text, Field(min_length=1)]
 Sentences = Annotated[list[Words], BeforeValidator(_listed)]
 Target = Annotated[Text, Field(pattern=r"^(/|https?://[^/{}]+(/|$)|\{\w+\})"), AfterValidator(_address)]
-Plain = Annotated[Any, AfterValidator(_plain)]
 Fields = Annotated[dict[str, list[Text]], BeforeValidator(_fields)]
 Headers = dict[Annotated[str, AfterValidator(_header)], Text]
 Path = Annotated[str, AfterValidator(_json_path)]
@@ -129,7 +117,7 @@ class Expect(Section):
     """a text, or a list of texts, that the answer has"""
     lacks: Annotated[list[Words], BeforeValidator(_listed)] = []
     """a text, or a list of texts, that it does not have"""
-    json: dict[Path, Annotated[Plain, AfterValidator(_compared)]] = {}  # type: ignore[assignment]
+    json: dict[Path, Annotated[Any, AfterValidator(_compared)]] = {}  # type: ignore[assignment]
     """JSONPath -> the value there, or a comparison such as {at_least: 1}"""
     headers: Headers = {}
     """header -> a text that it has"""
@@ -185,7 +173,7 @@ class Action(Section):
     """the parameters behind the ? of the path"""
     headers: Headers = {}
     """headers of this request"""
-    json: Plain | None = None  # type: ignore[assignment]
+    json: Any | None = None  # type: ignore[assignment]
     """what is sent as JSON"""
     form: Fields = {}
     """what is sent as a form: field -> a value or a list"""
@@ -205,7 +193,7 @@ class Action(Section):
     """seconds for which the request is repeated until its answer is as expected"""
     timeout_s: float = Field(default=10, gt=0, le=120)
     """seconds in which each answer must have come"""
-    values: dict[ValueName, Plain] = {}
+    values: dict[ValueName, Any] = {}
     """name -> its value, unless the sentence or a column of the step's table gives another"""
     confirmed_by: Text = ""
     """the action, as a sentence, that finds again what this one has written; makes it a write of the ledger"""

@@ -29,7 +29,6 @@ is shown order {number}: {get: "/api/orders/{number}"}
 tries {user}: {post: /api/login, json: {password: "{secret:passwords/{token}}"}}
 paints: {post: /paint, json: ["{colour}", "{size}"], values: {colour: red, size: 1}}
 drafts: {post: /drafts, json: "{id}", undone_by: cancels the order}
-database crashes: {get: /x}
 """
 SOUND = """Feature: Sound
   Scenario Outline: Several customers
@@ -88,7 +87,7 @@ def profile(folder: Path, page: Path = MANUAL, more: str = "{}") -> str:
 
 def test_the_examples_of_the_manual_and_the_readme_pass_beside_a_team_s_own_steps(made: Path) -> None:
     assert load_profile(profile(made, README)).site.actions
-    profile(made, more=MORE.replace("database crashes", "x"))
+    profile(made, more=MORE)
     shown = {"manual": blocks(MANUAL, "gherkin")[0], "readme": f"Feature: Shown\n{blocks(README, 'gherkin')[1]}"}
     for name, text in {**shown, "sound": SOUND}.items():
         (made / f"features/{name}.feature").write_text(text)
@@ -99,7 +98,7 @@ def test_the_examples_of_the_manual_and_the_readme_pass_beside_a_team_s_own_step
 
 
 def test_a_dry_run_tells_each_step_that_could_not_be_done(made: Path) -> None:
-    profile(made, more=MORE)
+    profile(made, more=f"{MORE}database crashes: {{get: /x}}")
     text, wanted = "Feature: Wrong\n", {}
     for number, (steps, why) in enumerate(WRONG.items()):
         text += f"@disruptive\nScenario: Number {number}\n{steps}\n"
@@ -113,9 +112,9 @@ def test_a_dry_run_tells_each_step_that_could_not_be_done(made: Path) -> None:
 
 
 def test_the_actions_are_listed(made: Path) -> None:
-    profile(made)
+    profile(made, more=MORE)
     code, told = holdfast(made, "steps", "action")
-    assert (code, "Action is one of\n    signs in\n    orders {pieces} ring(s)\n" in told) == (0, True), told
+    assert (code, "SiteAction is one of\n    signs in\n    orders {pieces} ring(s)\n" in told) == (0, True), told
 
 
 def test_the_check_tells_a_mistake_without_a_cluster(made: Path) -> None:
@@ -137,9 +136,6 @@ def test_the_check_tells_a_mistake_without_a_cluster(made: Path) -> None:
         ("x: {get: 'http://[oops/a'}", "get"),
         ("x: {post: /a, json: {a: [{id}]}}", "put it in quotes"),
         ("x: {post: /a, json: {a: {secret:a/b}}}", "put it in quotes"),
-        ("x: {post: /a, json: {day: 2026-01-31}}", "in quotes"),
-        ("x: {post: /a, values: {day: 2026-01-31}}", "in quotes"),
-        ("x: {post: /a, json: {on: 1}}", "in quotes"),
         ("x: {post: /a, form: {a: {id}}}", "put it in quotes"),
         ("x: {get: /a, expect: {json: {$.a: {id}}}}", "put it in quotes"),
         ("x: {post: /a, json: {}, form: {a: b}}", "one of json, form and text"),
