@@ -17,6 +17,7 @@ from holdfast.stores.postgres.cluster import postgres_of
 _READ_ONLY = "25006"  # the database's code for a write in a read-only transaction
 _NO_TABLE = "42P01"  # and for a table that it does not know
 _WRITE = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES (%s, 'refusal', 0, '', '')"
+_TEMPORARY = "CREATE TEMPORARY TABLE refusal ()"  # for when no traffic has made the suite's table
 _NEWEST = "SELECT 1 AS found FROM {table} WHERE ledger_id = %s AND client = %s AND seq >= %s LIMIT 1"
 _DELAY = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = 'recovery_min_apply_delay'"
 
@@ -42,7 +43,12 @@ def try_to_write_to_followers(system: Installation) -> WriteAttempts:
     """One write straight to each replica, under the suite's own account and in its own table."""
     client: SqlClient = system.direct_sql
     ledger, write = f"hf:{system.run}:refusal", _WRITE.format(table=postgres_of(system).table)
-    answers = [(pod.name, client.code(pod.ip, write, [ledger])) for pod in postgres_of(system).followers()]
+
+    def code_at(pod: Pod) -> str:
+        code = client.code(pod.ip, write, [ledger])
+        return client.code(pod.ip, _TEMPORARY) if code == _NO_TABLE else code
+
+    answers = [(pod.name, code_at(pod)) for pod in postgres_of(system).followers()]
     if not answers:
         raise Unknown("there is no replica to write to")
     return WriteAttempts(answers)
