@@ -9,7 +9,8 @@ from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import incident, refusals
 from holdfast.scenario.world import BehaveContext
-from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports
+from holdfast_examples.common.binding import sales
+from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports, request_numbers
 from holdfast_examples.hello_dd.binding.store import Product, store_of
 
 
@@ -17,6 +18,12 @@ from holdfast_examples.hello_dd.binding.store import Product, store_of
 def product_is_in_stock(context: BehaveContext, pieces: int, price: Decimal) -> None:
     """A new product that nobody else buys."""
     context.world.things.put(store_of(context.world).take_in(pieces, price))
+
+
+@given("a product is in stock")
+def any_product_is_in_stock(context: BehaveContext) -> None:
+    """At least ten pieces that nobody else buys: of a new product, or of one that the profile names."""
+    context.world.things.put(store_of(context.world).in_stock())
 
 
 @when("the stock changes to {pieces:Pieces} and the price to {price:Money}")
@@ -89,6 +96,57 @@ def customer_buys(context: BehaveContext, pieces: int) -> None:
 def customers_buy(context: BehaveContext, number: int, pieces: int, at_once: int) -> None:
     """All of them want the same product."""
     context.world.things.put(orders.buy(context.world, pieces, number, at_once))
+
+
+@when("a customer buys one piece more than is in stock")
+def customer_buys_too_much(context: BehaveContext) -> None:
+    """Of the scenario's product."""
+    context.world.things.put(orders.buy_too_much(context.world))
+
+
+@when("{number:Count} customers buy one piece more than is in stock, {at_once:Timing}")
+def customers_buy_too_much(context: BehaveContext, number: int, at_once: int) -> None:
+    """Each of them does."""
+    context.world.things.put(orders.buy_too_much(context.world, number, at_once))
+
+
+@then("the sale costs {number:Count} times the price of the product")
+def sale_costs_its_pieces(context: BehaveContext, number: int) -> None:
+    """Every sum on the receipt is right to the cent."""
+    sale = context.world.things.get(orders.Orders)
+    expect(sale, sales.costs(number * sale.product.price), "A sale was not confirmed, or not with the right sums")
+
+
+@then("the stock has gone down by {pieces:Pieces}")
+def stock_has_gone_down(context: BehaveContext, pieces: int) -> None:
+    """Since the scenario began."""
+    orders.demand_sold(context.world, pieces)
+
+
+@then("the stock is as before")
+def stock_is_as_before(context: BehaveContext) -> None:
+    """As many pieces can be ordered as when the scenario began."""
+    orders.demand_sold(context.world, 0)
+
+
+@then("the stock is as before within {limit:Duration} after the failure has ended")
+def stock_is_as_before_again(context: BehaveContext, limit: Duration) -> None:
+    """What was set aside for an order that failed can be sold again."""
+    sales.demand_back(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
+
+
+@then("it is refused, and the customer is told how many pieces are left")
+def it_is_refused_with_what_is_left(context: BehaveContext) -> None:
+    """As many as there were when the scenario began."""
+    asked = context.world.things.get(orders.Orders)
+    matcher = refusals.is_refused_because(reasons.only_left(asked.product.left))
+    expect(asked, matcher, "An order for too much was not refused as promised")
+
+
+@then("support finds that number in the logs of the gateway and of both services")
+def number_is_in_the_logs(context: BehaveContext) -> None:
+    """Anywhere in a line, whatever format the logs have."""
+    request_numbers.demand_found(context.world)
 
 
 @when("a customer sends one order for {pieces:Pieces} twice, {at_once:Timing}")

@@ -5,11 +5,11 @@ Feature: Following a request
   its own, and every service writes it into its log.
 
   Background:
-    Given 10 pieces of a product are in stock at 45.00
+    Given a product is in stock
 
   Rule: Every request can be followed by its number through all services
 
-    @HD-201 @smoke @critical
+    @HD-201 @smoke @critical @needs.own.store_telemetry
     Scenario: An order is found in the log of every service that worked on it
       When a customer buys 2 pieces
       Then every answer has the number of its request
@@ -18,25 +18,31 @@ Feature: Following a request
       And every request is in the log of the price service
 
     @HD-201
+    Scenario: The number of a page comes back, and a search of the logs finds it
+      When a customer opens the page of the product
+      Then every answer has the number of its request
+      And support finds that number in the logs of the gateway and of both services
+
+    @HD-201 @needs.own.store_telemetry @needs.own.report_worker
     Scenario: A report is found in the log of the report worker, too
       When the manager orders a stock report
       Then the report is finished with the right figures within 60 seconds
       And every request is in the log of the gateway
       And every request is in the log of the report worker
 
-    @HD-201
+    @HD-201 @needs.own.store_telemetry
     Scenario: Sixty customers at the same moment each keep their own number
       When 60 customers open the page of the product at the same moment
       Then every answer has the number of its request
       And every request is in the log of the stock service
 
-    @HD-201
+    @HD-201 @needs.own.store_telemetry
     Scenario: A request without a number gets one
       When a customer opens the page of the product with no number
       Then every answer has a new number
       And every request is in the log of the stock service
 
-    @HD-201
+    @HD-201 @needs.own.store_telemetry
     Scenario Outline: A request with <number> gets a new one
       When a customer opens the page of the product with <number>
       Then every answer has a new number

@@ -7,7 +7,7 @@ Feature: Orders
 
   Rule: A confirmed order has the right total, and exactly its pieces are reserved
 
-    @HD-141 @smoke @critical
+    @HD-141 @smoke @critical @needs.own.new_products @needs.own.store_tables @needs.own.order_look_up
     Scenario: Two pieces at 45.00 cost 90.00
       Given 10 pieces of a product are in stock at 45.00
       When a customer buys 2 pieces
@@ -15,14 +15,14 @@ Feature: Orders
       And 8 pieces are left
       And the database has the sale exactly as confirmed
 
-    @HD-141
+    @HD-141 @needs.own.new_products
     Scenario: Fifty orders at the same moment get fifty numbers
       Given 50 pieces of a product are in stock at 45.00
       When 50 customers buy 1 piece each at the same moment
       Then exactly 50 sales are confirmed
       And 0 pieces are left
 
-    @HD-142 @critical
+    @HD-142 @critical @needs.own.new_products
     Scenario: An order for one piece too many is refused, and one for the last pieces is confirmed
       Given 10 pieces of a product are in stock at 45.00
       When a customer buys 11 pieces
@@ -32,7 +32,7 @@ Feature: Orders
       Then the sale costs 450.00
       And 0 pieces are left
 
-    @HD-143 @critical
+    @HD-143 @critical @needs.own.new_products
     Scenario: Twenty customers compete for the last five pieces, and exactly five get one
       Given 5 pieces of a product are in stock at 45.00
       When 20 customers buy 1 piece each at the same moment
@@ -42,7 +42,7 @@ Feature: Orders
 
     @HD-147
     Scenario: Orders with a mistake are refused before anything is reserved
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
       When a customer tries one sale for each of these mistakes:
         | mistake                     |
         | no goods at all             |
@@ -56,36 +56,53 @@ Feature: Orders
       Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
 
+  Rule: The same holds for any product that the store has
+
+    Background:
+      Given a product is in stock
+
+    @HD-141
+    Scenario: Two pieces cost twice the price
+      When a customer buys 2 pieces
+      Then the sale costs 2 times the price of the product
+      And the stock has gone down by 2 pieces
+
+    @HD-142
+    Scenario: An order for more than is in stock changes nothing
+      When a customer buys one piece more than is in stock
+      Then it is refused, and the customer is told how many pieces are left
+      And the stock is as before
+
   Rule: An order that fails gives all its pieces back
 
     Background:
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
 
     @HD-144 @critical @disruptive @needs.fault_proxy
     Scenario: The pieces are back in stock before the customer is told
       When the price service fails for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service fails
-      And 10 pieces are left
+      And the stock is as before
 
-    @HD-144 @disruptive @needs.fault_proxy
+    @HD-144 @disruptive @needs.fault_proxy @needs.own.stock_release
     Scenario: Pieces that cannot be given back at once are given back later
       When the price service fails for up to 20 seconds
       And giving pieces back fails for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service fails
-      And 10 pieces are left again within 10 seconds after the failure has ended
+      And the stock is as before within 10 seconds after the failure has ended
 
   Rule: An order is carried out once, even if it is sent twice
 
     Background:
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
 
-    @HD-146 @critical
+    @HD-146 @critical @needs.own.order_keys
     Scenario Outline: An order that is sent twice <moment> is carried out once
       When a customer sends one order for 2 pieces twice, <moment>
       Then the customer gets the same receipt twice
-      And 8 pieces are left
+      And the stock has gone down by 2 pieces
 
       Examples: Moments
         | moment              |
@@ -94,13 +111,13 @@ Feature: Orders
 
     @HD-261 @needs.fault_proxy
     Scenario: An order that is refused is not tried again by the store
-      When a customer buys 11 pieces
-      Then it is refused because only 10 pieces are left
+      When a customer buys one piece more than is in stock
+      Then it is refused, and the customer is told how many pieces are left
       And the stock service was called once for each request
 
     @HD-146 @disruptive @needs.fault_proxy
     Scenario: A reservation whose answer was lost is made once
       When the next answer of the stock service is lost
       And a customer buys 2 pieces
-      Then the sale costs 90.00
-      And 8 pieces are left
+      Then the sale costs 2 times the price of the product
+      And the stock has gone down by 2 pieces

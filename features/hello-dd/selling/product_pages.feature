@@ -7,14 +7,14 @@ Feature: Product pages
   Rule: A page shows the present stock and price of the product that was opened
 
     Background:
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
 
     @HD-121 @smoke @critical
     Scenario: A customer sees how many pieces are left, and what they cost
       When a customer opens the page of the product
       Then the right stock and price are shown
 
-    @HD-121 @needs.instance_access
+    @HD-121 @needs.instance_access @needs.own.new_products
     Scenario: Every instance shows a new stock and a new price at once
       When 2 customers open the page of the product at each instance of the gateway
       And the stock changes to 7 pieces and the price to 39.90
@@ -29,6 +29,11 @@ Feature: Product pages
       Then the right stock and price are shown
       And every answer comes within 650 milliseconds
 
+    @HD-123
+    Scenario: There is no page for an unknown product
+      When a customer opens the page of an unknown product
+      Then it is refused because there is no such product
+
     @HD-123 @HD-261 @needs.fault_proxy
     Scenario: A customer who asks for an unknown product is told that it does not exist
       When a customer opens the page of an unknown product
@@ -40,7 +45,7 @@ Feature: Product pages
   Rule: A missing figure is said to be missing, and never invented
 
     Background:
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
 
     @HD-124 @critical @disruptive @needs.fault_proxy
     Scenario Outline: While the <service> fails, a page still shows the <other>
@@ -73,7 +78,7 @@ Feature: Product pages
       When a customer checks 8 products and an unknown one at once
       Then the right stock and price are shown
 
-    @HD-161 @needs.fault_proxy
+    @HD-161 @needs.fault_proxy @needs.own.new_products
     Scenario: A hundred products need no more calls than one
       When a customer checks 100 products at once
       Then the right stock and price are shown

@@ -8,7 +8,7 @@ Feature: Stock reports
   Rule: A report is finished within a minute, once and with the right figures
 
     Background:
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
 
     @HD-181 @smoke @critical
     Scenario: A report has the right figures
@@ -25,7 +25,7 @@ Feature: Stock reports
         | an end before its start    |
         | an unknown kind of figures |
 
-    @HD-183 @disruptive @needs.fault_proxy
+    @HD-183 @disruptive @needs.fault_proxy @needs.own.report_worker
     Scenario: A report is finished once, even when its worker is killed
       Given the report worker is busy with a stock report
       When an instance of the report worker is killed without warning
@@ -35,7 +35,7 @@ Feature: Stock reports
 
     @HD-182 @disruptive @needs.fault_proxy
     Scenario: Without the stock service a report fails, and the next one succeeds
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
       When the stock service fails for up to 30 seconds
       And the manager orders a stock report
       Then the report is marked as failed within 60 seconds because of the stock service

@@ -5,7 +5,7 @@ Feature: Broken services are left alone
   gateway stops calling the service for a while. Engineers call this a circuit breaker.
 
   Background:
-    Given 10 pieces of a product are in stock at 45.00
+    Given a product is in stock
 
   Rule: After five failures a service is left alone, and pages are fast without it
 
@@ -31,7 +31,7 @@ Feature: Broken services are left alone
     @HD-284 @disruptive @needs.fault_proxy
     Scenario: Unknown products and refused orders do not count as failures of a service
       When 20 customers open the page of an unknown product one after the other
-      And 20 customers buy 11 pieces each one after the other
+      And 20 customers buy one piece more than is in stock, one after the other
       And a customer opens the page of the product
       Then the right stock and price are shown
 

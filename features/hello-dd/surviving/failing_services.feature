@@ -5,7 +5,7 @@ Feature: Failing and slow services
   gateway and the services behind it, this test can delay, lose and refuse calls.
 
   Background:
-    Given 10 pieces of a product are in stock at 45.00
+    Given a product is in stock
 
   Rule: A failure is told clearly, and never looks like a success
 
@@ -15,7 +15,7 @@ Feature: Failing and slow services
       And a customer buys 2 pieces
       Then it is refused because the price service <trouble>
       And the message is clear and has no technical details
-      And 10 pieces are left
+      And the stock is as before
 
       Examples: Ways to fail
         | trouble               |
@@ -27,7 +27,7 @@ Feature: Failing and slow services
 
   Rule: A hanging service holds nobody up for long
 
-    @HD-241 @critical @disruptive @needs.fault_proxy
+    @HD-241 @critical @disruptive @needs.fault_proxy @needs.own.order_look_up
     Scenario Outline: While the <service> hangs, a page takes at most 2 seconds and an order at most 5 seconds
       The last check is about the customers who look up old orders: that needs neither service, so it stays fast.
       A new order cannot be confirmed while a service hangs, so all pieces are left.
@@ -39,7 +39,7 @@ Feature: Failing and slow services
       And the right <other> is shown, and the other figure is marked as missing
       When a customer buys 2 pieces
       Then every answer comes within 5 seconds
-      And 10 pieces are left again within 10 seconds after the failure has ended
+      And the stock is as before within 10 seconds after the failure has ended
       And 95 % of the served customers waited at most 300 milliseconds
 
       Examples: Services

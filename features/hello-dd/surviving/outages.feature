@@ -7,10 +7,10 @@ Feature: The store goes on without one of its services
   Rule: Without the stock or the price service the store shows what it still knows
 
     Background:
-      Given 10 pieces of a product are in stock at 45.00
+      Given a product is in stock
       And customers are buying
 
-    @HD-341 @critical @disruptive
+    @HD-341 @critical @disruptive @needs.own.store_tables
     Scenario Outline: Customers still see pages without the <service>, and can order again when it is back
       When every instance of the <service> is stopped for 15 seconds
       And a customer opens the page of the product
@@ -24,19 +24,31 @@ Feature: The store goes on without one of its services
         | stock service | price |
         | price service | stock |
 
+  Rule: Pages are complete again when a stopped service is back
+
+    @HD-341 @HD-124 @disruptive
+    Scenario: Pages show the price while the stock service is stopped, and the stock when it is back
+      Given a product is in stock
+      And customers are looking at goods
+      When every instance of the stock service is stopped for 15 seconds
+      And a customer opens the page of the product
+      Then the right price is shown, and the other figure is marked as missing
+      And every answer comes within 2 seconds
+      And customers are served again within 30 seconds after the failure has ended
+
   Rule: No confirmed order is lost with the database, and the store recovers by itself
 
     Background:
       Given customers are buying
 
-    @HD-343 @critical @disruptive
+    @HD-343 @critical @disruptive @needs.own.store_tables
     Scenario: Customers can buy again soon after the database crashes
       When the database crashes
       Then customers can buy again within 60 seconds
       And every confirmed sale is stored exactly once
       And no instance of the gateway has restarted
 
-    @HD-343 @disruptive
+    @HD-343 @disruptive @needs.own.store_tables
     Scenario: Services that cannot work without the database get no more requests
       When every instance of the database is stopped for 20 seconds
       Then the stock service is taken out of service within 10 seconds

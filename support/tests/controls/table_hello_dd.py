@@ -8,6 +8,7 @@ from holdfast.checks.served import Waits
 from holdfast.scenario.refusals import Asked
 from holdfast.web.logs import ContainerLog, LoggedDay, LoggedRequest
 from holdfast.web.request_logs import RequestLogs
+from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.hello_dd.binding.busy_day import FORMAT
 from holdfast_examples.hello_dd.binding.reports import Report
 from holdfast_examples.hello_dd.tests.test_store_promises import (
@@ -16,6 +17,7 @@ from holdfast_examples.hello_dd.tests.test_store_promises import (
     LINE,
     MISSING,
     NO_PRICE,
+    PRODUCT,
     answer,
     ordered,
     receipt,
@@ -47,6 +49,16 @@ CONTROLS: dict[str, Control] = {
     "page without a price": looked_at("pages.beside_stored", shown(pricing=MISSING), shown()),
     "order that is sent twice": thing(ordered(receipt(), receipt()), ordered(receipt(), receipt("ORD-2"))),
     "order for too much": thing(ordered(_TOO_MUCH), ordered(receipt())),
+    "order for more than the stock": thing(
+        ordered(_TOO_MUCH), ordered(refusal(400, "insufficient_stock", available=9))
+    ),
+    "multiple of the price": thing(ordered(receipt()), ordered(receipt(total="45.00"))),
+    "stock after a sale": looked_at("orders.pieces_left", Remaining(10, 8, 8), Remaining(10, 10, 10)),
+    "untouched stock": looked_at("orders.pieces_left", Remaining(10, 10, 10), Remaining(10, 8, 8)),
+    "stock that comes back": looked_at(
+        "orders.pieces_left", Remaining(10, 10, 10), Remaining(10, 8, 8), PRODUCT, **{"sales.end_failures": None}
+    ),
+    "number in logs of any format": looked_at("request_numbers._not_logged", [], ["not in the log of the gateway"]),
     "sentence in a refusal": thing(Asked("An order", [_TOLD]), Asked("An order", [answer(502)])),
     "finished report": looked_at(
         "reports._end",

@@ -4,10 +4,17 @@ from __future__ import annotations
 
 from holdfast.base.errors import Skipped
 from holdfast.profiles.model import Profile
+from holdfast.profiles.systems import systems_in
+
+
+def why_shut(profile: Profile, door: str) -> str:
+    """The reason that @needs.own.<door> gives; empty when the door is open, or none of the profile's system."""
+    its_own = any(door in system.own.model_fields for system in systems_in(profile.promises))
+    return profile.lacking(f"own.{door}") if its_own else ""
 
 
 def demand_open(profile: Profile, *doors: str) -> None:
-    """Raises Skipped, with the reason that @needs.own.<door> gives, for the first of them that is shut."""
+    """Raises Skipped, with the reason, for the first of them that is shut."""
     for door in doors:
-        if reason := profile.lacking(f"own.{door}"):
+        if reason := why_shut(profile, door):
             raise Skipped(reason)

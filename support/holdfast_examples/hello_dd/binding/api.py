@@ -67,12 +67,17 @@ def _staff(token: str) -> Mapping[str, str]:
     return {"X-Failure-Mode-Token": token}
 
 
-# Of the services behind the gateway, for products of the suite's own.
+# Of the services behind the gateway.
 
 
 def stocked(product: str) -> Call:
     """What the stock service has of a product."""
     return Call("GET", f"/api/v1/products/{product}")
+
+
+def priced(product: str) -> Call:
+    """What the price service has of a product."""
+    return Call("GET", f"/api/v1/prices/{product}")
 
 
 def add_product(product: str, pieces: int) -> Call:

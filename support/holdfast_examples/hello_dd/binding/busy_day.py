@@ -12,6 +12,7 @@ from holdfast.clients.http import Answer, Call, trace_id
 from holdfast.scenario.world import World
 from holdfast.web.logs import LogFormat, LoggedDay, LoggedRequest
 from holdfast.web.metrics import CountedTraffic, ExpectedRise, read_while
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.orders import new_customer
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK, WORKER, Product, store_of
@@ -45,6 +46,7 @@ def live(world: World) -> tuple[CountedTraffic, LoggedDay]:
 
     The gateway's counters are read all the while. Raises Broken when something is not answered as it has to be.
     """
+    demand_open(world.installation.profile, "store_telemetry", "new_products")  # it sells the product out
     times, customer, key = world.things.get(Product).pieces, new_customer(), secrets.token_hex(16)
     latest: dict[str, Answer] = {}
     readings = read_while(world.installation, GATEWAY, _live(world, times, customer, key, latest))

@@ -13,6 +13,7 @@ from holdfast.observer.ledger import StoredRow, row_of_item
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
 
 if TYPE_CHECKING:  # the store knows its customers
@@ -20,9 +21,7 @@ if TYPE_CHECKING:  # the store knows its customers
 
 _SALES, _LOOKS, _LOOK_UPS = "sales", "looks", "look-ups"
 _TITLES = {_SALES: "orders", _LOOKS: "looks at goods", _LOOK_UPS: "looks at orders"}
-_GOODS = 10  # kinds of goods: orders for the same kind wait for each other
-_PLENTY = 100_000  # pieces of each: no run can sell them
-_PRICE = Decimal("45.00")
+_ORDERED = 10  # orders that are looked up in turn
 _READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy machine
 # What surely was not carried out; any other answer than a receipt leaves it open.
 _REFUSED = (Sign(400, 499), Sign(500, 599, "error.details.orderStatus", "FAILED"))
@@ -46,6 +45,7 @@ class Customers(Traffic):
     def stored(self, host: str) -> Iterable[StoredRow]:
         """The confirmed orders of this ledger as the database at this address has them. Raises QuestionFailed."""
         assert self.system is not None
+        demand_open(self.system.profile, "store_tables")
         for row in self.system.sql.ask(host, _ORDERS, [f"lg:{self.ledger}:%"], within=_READ_S):
             facts = {"id": str(row["id"]), "total": str(row["total"])}
             if found := row_of_item(str(row["note"]), self.ledger, str(row["item"]), int(row["quantity"]), facts):
@@ -54,7 +54,7 @@ class Customers(Traffic):
 
 def _buy(system: HelloDD, rate: float) -> Customers:
     """Each order is for one piece, of several kinds of goods in turn."""
-    goods, ledger = [system.take_in(_PLENTY, _PRICE).id for _ in range(_GOODS)], new_ledger(system)
+    goods, ledger = [product.id for product in system.in_plenty()], new_ledger(system)
     order = api.order("{item}", 1, "{note}")
     probe = WriteProbe(
         _SALES,
@@ -74,19 +74,21 @@ def _buy(system: HelloDD, rate: float) -> Customers:
 
 def _look(system: HelloDD, rate: float) -> Customers:
     """A page without stock or price is no page."""
-    product = system.take_in(10, _PRICE)  # nobody buys them
-    shown = {"productId": product.id, "inventory.availableStock": "10", "pricing.basePrice": str(_PRICE)}
+    product = system.in_stock()  # nobody buys them
+    figures = {"inventory.availableStock": str(product.left), "pricing.basePrice": str(product.price)}
+    shown = {"productId": product.id, **figures}
     return _come(system, _asking(system, _LOOKS, rate, [api.page(product.id).path], shown))
 
 
 def _look_up(system: HelloDD, rate: float) -> Customers:
     """Each has ordered one piece before."""
-    product = system.take_in(_GOODS, _PRICE)
-    orders = [api.order(product.id, 1, f"customer-{number}") for number in range(_GOODS)]
+    demand_open(system.profile, "order_look_up")  # before anything is ordered
+    product = system.in_stock(_ORDERED)
+    orders = [api.order(product.id, 1, f"customer-{number}") for number in range(_ORDERED)]
     receipts = system.website.send_all(orders, at_once=1)
     for receipt in receipts:
         expect(receipt, answered(201), "An order was not confirmed before anything was broken")
-    paths = [api.look_up(str(receipt.told("orderId"))).path for receipt in receipts]
+    paths = [system.look_up(str(receipt.told("orderId"))).path for receipt in receipts]
     return _come(system, _asking(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
 
 
@@ -117,7 +119,7 @@ def come(system: HelloDD, doing: str) -> Customers:
 
 def crowd(system: HelloDD, number: int) -> LoadPlan:
     """So many customers, more and more of them, who open the page of a product that nobody buys."""
-    product = system.take_in(50, Decimal("1299.99"))  # another one than on any other page
+    product = system.in_stock(price=Decimal("1299.99"))  # another one than on any other page
     url, seconds = system.website.base + api.page(product.id).path, _COMING_S + _PEAK_S
     right = (product.id, str(product.price))
     return LoadPlan(url, number * _PAGES, seconds, {"Host": system.website.host}, grows=_COMING_S, holds=right)

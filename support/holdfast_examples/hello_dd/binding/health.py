@@ -10,6 +10,7 @@ from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, store_of
 
@@ -30,7 +31,8 @@ def look_up(world: World) -> HealthCheck:
 def simulate(world: World, *, staff: bool) -> HealthCheck:
     """A failure of the stock service; whoever is not staff tries it at that service itself, too."""
     system = store_of(world)
-    token = system.secret(system.own.failure_token) if staff else "guessed"
+    demand_open(system.profile, "failure_token")
+    token = system.secret(system.own.failure_token or "") if staff else "guessed"
     answers = [system.website.ask(api.health("inventory", token))]
     answers += [] if staff else [system.service(STOCK).ask(api.simulate(token))]
     return HealthCheck("A simulated failure", answers)

@@ -17,8 +17,11 @@ from holdfast.clients.sql import Row
 from holdfast.scenario.comparison import Compared, differences
 from holdfast.scenario.refusals import Asked, Attempt, Tried, mistakes_of
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding import sales
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.sales import ConcurrentSales, PricedSale, Remaining, Sale
 from holdfast_examples.hello_dd.binding import api, books
+from holdfast_examples.hello_dd.binding.products import figure
 from holdfast_examples.hello_dd.binding.reasons import only_left
 from holdfast_examples.hello_dd.binding.store import STOCK, Product, store_of
 
@@ -31,7 +34,7 @@ SELECT order_id AS "orderId", status, total, currency, product_id AS "productId"
 FROM orders.orders JOIN orders.order_items USING (order_id) WHERE product_id = %s AND status = 'CONFIRMED'
 """
 _STOCK = "SELECT stock_level, reserved_stock FROM inventory.products WHERE product_id = %s"
-# Everything about a product that an order can change.
+_FIGURES = {"the stock": "stockLevel", "what is set aside": "reservedStock"}  # as the stock service tells them
 _TRACES = """
 SELECT p.stock_level AS "the stock", p.reserved_stock AS "what is set aside",
        (SELECT count(*) FROM inventory.stock_transactions t WHERE t.product_id = p.product_id) AS "its bookings",
@@ -60,7 +63,7 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
     @property
     def stock(self) -> int:
         """See ConcurrentSales."""
-        return self.product.pieces
+        return self.product.left
 
     @property
     def numbers(self) -> Sequence[str]:
@@ -79,6 +82,8 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
             for one in self.refused
             if not _tells_what_is_left(one, self.pieces)
         ]
+        if not store_of(world).own.store_tables:
+            return found
         stored = {str(row["orderId"]) for row in _confirmed(world, self.product)}
         return found if stored == set(self.numbers) else [*found, f"{len(stored)} orders are stored as confirmed"]
 
@@ -87,7 +92,7 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
         if total != self.pieces * self.product.price:
             raise Unknown(f"{self.pieces} pieces at {self.product.price} cannot cost {total}")
         line = {"quantity": self.pieces, "unitPrice": self.product.price, "lineTotal": total}
-        wanted = {"status": "CONFIRMED", "total": total, "currency": api.CURRENCY, **line}
+        wanted = {"status": "CONFIRMED", "total": total, "currency": self.product.currency, **line}
         found = [text for one in self.confirmed for text in differences(wanted, _flat(one.body), list(wanted))]
         return [*self.causes, *found]
 
@@ -98,7 +103,7 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
             expect(answer, answered(201), "The order was not confirmed")
         found = []
         for number, answer in zip(self.numbers, self.confirmed, strict=True):
-            receipt, shown = _flat(answer.body), website.ask(api.look_up(number))
+            receipt, shown = _flat(answer.body), website.ask(store_of(world).look_up(number))
             expect(shown, answered(200), "A confirmed order is not found by its number")
             for where, other in {"stored": rows.get(number, {}), "shown": _flat(shown.body)}.items():
                 found += [f"{where}: {text}" for text in differences(receipt, other, [*_ORDER, *_LINE])]
@@ -132,8 +137,14 @@ def buy(world: World, pieces: int, number: int = 1, at_once: int = 1) -> Orders:
     return _place(world, product, pieces, calls, at_once)
 
 
+def buy_too_much(world: World, number: int = 1, at_once: int = 1) -> Orders:
+    """So many customers order one piece more than is left of the scenario's product."""
+    return buy(world, world.things.get(Product).left + 1, number, at_once)
+
+
 def buy_twice(world: World, pieces: int, at_once: int) -> Orders:
     """One customer sends the same order twice."""
+    demand_open(world.installation.profile, "order_keys")
     product = world.things.get(Product)
     order = api.order(product.id, pieces, new_customer(), key=secrets.token_hex(8))
     return _place(world, product, pieces, [order] * 2, at_once)
@@ -158,12 +169,31 @@ def have_one_receipt() -> ComplaintMatcher[Orders]:
 def pieces_left(world: World) -> Remaining:
     """Of the scenario's product. Raises Unknown when the stock service does not tell."""
     system, product = store_of(world), world.things.get(Product)
-    shown, (row,) = system.service(STOCK).ask(api.stocked(product.id)), system.stored(_STOCK, [product.id])
+    shown = system.service(STOCK).ask(api.stocked(product.id))
     if shown.status != 200:
         raise Unknown(f"the stock service does not tell what is left: {cause_of(shown)}")
-    stored = row["stock_level"] - row["reserved_stock"]
+    available = int(figure(STOCK, product.id, shown, "availableStock"))
+    if not system.own.store_tables:
+        level, reserved = (int(figure(STOCK, product.id, shown, name)) for name in _FIGURES.values())
+        return Remaining(product.left, available, level - reserved)
+    (row,) = system.stored(_STOCK, [product.id])
     wrong = books.complaints(books.read(system.stored, [product.id]))
-    return Remaining(product.pieces, int(shown.told("availableStock")), stored, wrong)
+    return Remaining(product.left, available, row["stock_level"] - row["reserved_stock"], wrong)
+
+
+def demand_sold(world: World, pieces: int) -> None:
+    """Raises Broken unless exactly so many pieces fewer are left than when the scenario took its product."""
+    left = pieces_left(world)
+    expect(left, sales.leaves(left.before - pieces), f"There should be {left.before - pieces} left")
+
+
+def _traces(world: World) -> Row:
+    """Everything about the scenario's product that an order can change, as far as it can be seen."""
+    system, product = store_of(world), world.things.get(Product).id
+    if system.own.store_tables:
+        return system.stored(_TRACES, [product])[0]
+    told = system.service(STOCK).ask(api.stocked(product))
+    return {what: figure(STOCK, product, told, name) for what, name in _FIGURES.items()}
 
 
 # By the words of the feature: what makes a good order one with this mistake.
@@ -187,11 +217,11 @@ def enter_mistakes(world: World, table: Any) -> Attempt:
     """A customer places an order with each mistake of the table."""
     system, product = store_of(world), world.things.get(Product)
     good = {"items": [api.line(product.id)], "customerId": new_customer()}
-    before = system.stored(_TRACES, [product.id])[0]
+    before = _traces(world)
     names = mistakes_of(table, _MISTAKES)
     tried = [Tried(f"an order with {name}", system.website.ask(api.place(_MISTAKES[name](good)))) for name in names]
 
     def changes() -> Sequence[str]:
-        return differences(before, system.stored(_TRACES, [product.id])[0], list(before))
+        return differences(before, _traces(world), list(before))
 
     return Attempt("An order with a mistake", tried, changes, _SETTLED_S)

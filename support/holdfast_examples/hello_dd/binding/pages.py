@@ -16,12 +16,13 @@ from holdfast.scenario.comparison import differences
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.hello_dd.binding import api
-from holdfast_examples.hello_dd.binding.store import HelloDD, Product, store_of
+from holdfast_examples.hello_dd.binding.store import STOCK, HelloDD, Product, store_of
 
 # What a page shows: the part of the answer that holds it.
 PARTS = {"stock": "inventory", "price": "pricing"}
 _FIGURES = {"stockLevel", "reservedStock", "availableStock", "inStock", "basePrice"}
 _LIST = 100  # products in one list at most
+_AT_ONCE = 4
 _STORED = """
 SELECT product_id, stock_level, reserved_stock, base_price
 FROM inventory.products JOIN pricing.prices USING (product_id) WHERE product_id = ANY(%s)
@@ -71,8 +72,9 @@ def open_numbered(world: World, number: str) -> Pages:
 def check_products(world: World, number: int, *, with_unknown: bool = False) -> Pages:
     """One customer asks for so many products at once, and maybe for an unknown one among them."""
     system = store_of(world)
-    products, unknown = system.shelf(min(number, _LIST)), [_unknown(system)] if with_unknown else []
-    ids = [product.id for product in products] + [_unknown(system) for _ in range(number - _LIST)]
+    known = min(number, _LIST) if system.own.new_products or number <= _LIST else 1  # too many, whatever they are
+    products, unknown = system.shelf(known), [_unknown(system)] if with_unknown else []
+    ids = [product.id for product in products] + [_unknown(system) for _ in range(number - known)]
     middle = len(ids) // 2
     call = api.check([*ids[:middle], *unknown, *ids[middle:]])
     return Pages("The list of products", [system.website.ask(call)], products, unknown)
@@ -94,10 +96,19 @@ class Shown:
 
 
 def beside_stored(world: World) -> Shown:
-    """The latest pages, and what the database has now."""
-    pages = world.things.latest(Pages)
-    rows = store_of(world).stored(_STORED, [[product.id for product in pages.products]])
-    return Shown(pages, {str(row["product_id"]): row for row in rows})
+    """The latest pages, and what the database has now; without its tables, what the stock service has."""
+    system, pages = store_of(world), world.things.latest(Pages)
+    ids = [product.id for product in pages.products]
+    if system.own.store_tables:
+        return Shown(pages, {str(row["product_id"]): row for row in system.stored(_STORED, [ids])})
+    told = system.service(STOCK).send_all([api.stocked(one) for one in ids], _AT_ONCE) if ids else []
+    return Shown(pages, {one.id: _as_told(one, answer) for one, answer in zip(pages.products, told, strict=True)})
+
+
+def _as_told(product: Product, stock: Answer) -> Mapping[str, Any]:
+    """While the stock service is stopped, the product is as the scenario took it."""
+    now = {"stock_level": stock.told("stockLevel"), "reserved_stock": stock.told("reservedStock")}
+    return {**_as_stored(product), **(now if stock.status == 200 else {"reserved_stock": product.reserved})}
 
 
 def show(parts: Collection[str]) -> ComplaintMatcher[Shown]:
@@ -137,7 +148,7 @@ def _entry(
     left = product.pieces - reserved
     right: Mapping[str, Mapping[str, object]] = {
         "stock": {"stockLevel": product.pieces, "reservedStock": reserved, "availableStock": left, "inStock": left > 0},
-        "price": {"basePrice": product.price, "currency": api.CURRENCY},
+        "price": {"basePrice": product.price, "currency": product.currency},
     }
     yield from (f"stored: {text}" for text in differences(_as_stored(product), stored, ["stock_level", "base_price"]))
     for name, key in PARTS.items():

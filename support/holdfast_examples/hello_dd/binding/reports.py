@@ -19,7 +19,9 @@ from holdfast.scenario.comparison import differences
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast.workloads.replacement import Busy
+from holdfast_examples.common.binding.doors import demand_open, why_shut
 from holdfast_examples.hello_dd.binding import api
+from holdfast_examples.hello_dd.binding.products import figure
 from holdfast_examples.hello_dd.binding.store import STOCK, WORKER, Product, store_of
 
 _LINE = """
@@ -61,6 +63,7 @@ def keep_busy(world: World) -> Report:
 
     Only its first attempt is held up: whoever makes it anew is as quick as ever.
     """
+    demand_open(world.installation.profile, "report_worker")
     disturb(world, STOCK, _BUSY, _BUSY_S)
     report = order(world, attempts=2)
     world.eventually(lambda _: _status(world, report), _is("running"), _BEGUN_S, f"The {WORKER} has not begun")
@@ -81,9 +84,19 @@ def _who_makes(world: World, report: Report) -> Busy | None:
 def demand_finished(world: World, limit: float) -> None:
     """Raises Broken unless the report is finished in time, and says what is stored."""
     report = world.things.get(Report)
-    ended, (stored,) = _end(world, report, limit), store_of(world).stored(_LINE, [world.things.get(Product).id])
-    matcher = has_the_right_figures(stored, report.attempts)
+    ended = _end(world, report, limit)
+    matcher = has_the_right_figures(_line(world), report.attempts)
     expect(ended, matcher, "A stock report is not finished with the right figures")
+
+
+def _line(world: World) -> Row:
+    """The line of the scenario's product as the tables have it, or else as the stock service tells it."""
+    system, product = store_of(world), world.things.get(Product).id
+    if not why_shut(world.installation.profile, "store_tables"):
+        (stored,) = system.stored(_LINE, [product])
+        return stored
+    told = system.service(STOCK).ask(api.stocked(product))
+    return {"productId": product, **{name: figure(STOCK, product, told, name) for name in _TOTALS.values()}}
 
 
 def demand_failed(world: World, limit: float, service: str) -> None:

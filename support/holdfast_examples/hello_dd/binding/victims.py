@@ -2,13 +2,21 @@
 
 from __future__ import annotations
 
-from holdfast.calls.proxy_faults import lasting
+from holdfast.calls.proxy_faults import disturb
 from holdfast.scenario.victim import Victim
+from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding.store import STOCK
 
 _GIVE_BACK = "/api/v1/stock/release"
 
+
+def _fail_to_give_back(world: World, seconds: float) -> None:
+    demand_open(world.installation.profile, "stock_release")
+    disturb(world, STOCK, f"kind=status,arg=500,match={_GIVE_BACK}", seconds)
+
+
 OWN = [
     # Of an order that fails: the stock service still reserves, and tells what is left.
-    Victim("giving pieces back", troubles={"fails": lasting(STOCK, f"kind=status,arg=500,match={_GIVE_BACK}")}),
+    Victim("giving pieces back", troubles={"fails": _fail_to_give_back}),
 ]

@@ -31,7 +31,7 @@ class Store:
     Whatever is started ends with `ending`.
     """
 
-    def __init__(self, folder: Path, postgres: Postgres, ending: ExitStack) -> None:
+    def __init__(self, folder: Path, postgres: Postgres, ending: ExitStack, **other: str) -> None:
         delivered = next(
             document["data"]
             for document in yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
@@ -54,6 +54,7 @@ class Store:
             "BREAKER_PAUSE_S": "1",
             "ORDER_ABANDONED_S": "5",  # longer than an order may take, shorter than delivered
             "DRAIN_S": "0",
+            **other,
         }
         roles = {"gateway": "ORDERS", "inventory": "INVENTORY", "pricing": "PRICING", "worker": "ORDERS"}
         self.programs: dict[str, Program] = {}

@@ -13,10 +13,12 @@ import pytest
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.clients.http import Answer
+from holdfast.profiles import load_profile
 from holdfast.scenario.refusals import is_refused_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs
-from holdfast_examples.hello_dd.binding import books, busy_day, customers, health, orders, pages, reasons, reports
-from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product
+from holdfast_examples.hello_dd.binding import api, books, busy_day, customers, health, orders, pages, reasons, reports
+from holdfast_examples.hello_dd.binding.settings import Own
+from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, HelloDD, Product
 from support.tests.controls.control import fake
 
 PRODUCT = Product("acc-1", 10, Decimal("45.00"))
@@ -97,7 +99,8 @@ SHOWN = replace(receipt(), status=200)
 
 def world_with(*rows: Mapping[str, Any], shown: Answer = SHOWN) -> Any:
     """A store that has these orders, and shows one of them by its number."""
-    system = fake(stored=lambda *_: list(rows), website=fake(ask=lambda _: shown))
+    system = fake(stored=lambda *_: list(rows), website=fake(ask=lambda _: shown), look_up=api.look_up)
+    system.own = Own()
     return fake(installation=system)
 
 
@@ -289,7 +292,8 @@ def test_a_day_is_counted_and_logged_as_it_was() -> None:
 class Store:
     """Takes in whatever is wanted, confirms every order, and keeps the plans of its customers."""
 
-    run = "r1"
+    run, own, profile = "r1", Own(), load_profile("hello-dd")
+    in_stock, in_plenty, look_up = HelloDD.in_stock, HelloDD.in_plenty, HelloDD.look_up
 
     def __init__(self) -> None:
         self.plans: list[Any] = []

@@ -146,3 +146,57 @@ Feature: Sentences about the online store can fail
       | state  |
       | well   |
       | broken |
+
+  Scenario Outline: The order for more than the stock
+    Given a shop whose "order for more than the stock" is "<state>"
+    Then it is refused, and the customer is told how many pieces are left
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The multiple of the price
+    Given a shop whose "multiple of the price" is "<state>"
+    Then the sale costs 2 times the price of the product
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The stock after a sale
+    Given a shop whose "stock after a sale" is "<state>"
+    Then the stock has gone down by 2 pieces
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The untouched stock
+    Given a shop whose "untouched stock" is "<state>"
+    Then the stock is as before
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The stock that comes back
+    Given a shop whose "stock that comes back" is "<state>"
+    Then the stock is as before within 10 seconds after the failure has ended
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |
+
+  Scenario Outline: The number in logs of any format
+    Given a shop whose "number in logs of any format" is "<state>"
+    Then support finds that number in the logs of the gateway and of both services
+
+    Examples:
+      | state  |
+      | well   |
+      | broken |

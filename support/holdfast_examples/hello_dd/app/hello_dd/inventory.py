@@ -30,7 +30,7 @@ from hello_dd.shapes import (
     Reserved,
     StockLevel,
 )
-from hello_dd.web import admit_staff, health, product_id
+from hello_dd.web import admit_staff, health, offered, product_id
 
 SLOW_S = 5  # what a simulated slow answer takes: longer than anybody waits for it
 
@@ -240,7 +240,7 @@ def main() -> None:
         Route("/api/v1/stock/reserve", stock.reserve, methods=["POST"]),
         Route("/api/v1/stock/release", stock.release, methods=["POST"]),
     ]
-    service.run((service.wrap(application(routes, database)), settings.port))
+    service.run((service.wrap(application(offered(settings, routes), database)), settings.port))
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ from starlette.routing import Route
 from hello_dd.database import Batches, Database
 from hello_dd.settings import Store
 from hello_dd.shapes import NewPrice, Price, Prices, ProductIds
-from hello_dd.web import health, product_id
+from hello_dd.web import health, offered, product_id
 
 
 class Settings(Store):
@@ -73,7 +73,7 @@ def main() -> None:
         Route("/api/v1/prices/{product_id}", prices.one),
         Route("/api/v1/prices/{product_id}", prices.set, methods=["PUT"]),
     ]
-    service.run((service.wrap(application(routes, database)), settings.port))
+    service.run((service.wrap(application(offered(settings, routes), database)), settings.port))
 
 
 if __name__ == "__main__":

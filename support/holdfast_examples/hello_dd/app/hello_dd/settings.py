@@ -26,6 +26,7 @@ class Store(Settings):
     breaker_successes: int = Field(ge=1)
     order_abandoned_s: float = Field(gt=0)
     report_attempts: int = Field(ge=1)
+    documented_only: bool = False  # without the routes that only this example has
 
 
 class Guarded(Store):

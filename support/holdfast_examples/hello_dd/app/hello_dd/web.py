@@ -9,11 +9,25 @@ from ref_common.sabotage import sabotaged
 from ref_common.web import Ready
 from starlette.requests import Request
 from starlette.responses import Response
+from starlette.routing import Route
 
 from hello_dd.settings import Guarded, Store
 from hello_dd.shapes import PRODUCT_ID, Health
 
 TOKEN_HEADER = "x-failure-mode-token"  # noqa: S105, the header's name
+_UNDOCUMENTED = {
+    ("GET", "/health/simulate"),
+    ("POST", "/api/v1/products"),
+    ("PUT", "/api/v1/products/{product_id}/stock"),
+    ("PUT", "/api/v1/prices/{product_id}"),
+    ("GET", "/api/v1/orders/{order_id}"),
+}
+
+
+def offered(settings: Store, routes: list[Route]) -> list[Route]:
+    """All of these routes, or with DOCUMENTED_ONLY those that a store built to the document has."""
+    shut = _UNDOCUMENTED if settings.documented_only else set()
+    return [one for one in routes if not any((method, one.path) in shut for method in one.methods or ())]
 
 
 def product_id(request: Request, code: str = "product_not_found") -> str:

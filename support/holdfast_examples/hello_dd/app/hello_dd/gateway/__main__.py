@@ -15,6 +15,7 @@ from hello_dd.gateway.orders import Orders
 from hello_dd.gateway.pages import Pages
 from hello_dd.gateway.reports import Reports
 from hello_dd.settings import Guarded
+from hello_dd.web import offered
 
 
 class Settings(Guarded):
@@ -57,7 +58,7 @@ def main() -> None:
         errors.refused = defects.naive_error
     if sabotaged("failures-uncounted"):
         web.REQUESTS = defects.OnlyGood(web.REQUESTS)  # type: ignore[assignment]
-    served = service.wrap(application(routes, database, inventory, pricing))
+    served = service.wrap(application(offered(settings, routes), database, inventory, pricing))
     if sabotaged("plain-logs"):
         served = defects.plain_logs(served)
     service.run((served, settings.port))

@@ -1,0 +1,202 @@
+"""The store's promises on its fixed products, against real processes that lack the example's own routes."""
+
+from __future__ import annotations
+
+import tempfile
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack
+from decimal import Decimal
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ref_processes import ANYBODY, Postgres
+from ref_testing import until
+
+from holdfast.base.errors import Skipped
+from holdfast.base.expect import expect
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.clients.http import Answer, Call
+from holdfast.profiles import load_profile
+from holdfast.scenario.refusals import is_refused_because
+from holdfast.scenario.world import World
+from holdfast_examples.common.binding.sales import costs
+from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios
+from holdfast_examples.hello_dd.binding import (
+    api,
+    busy_day,
+    customers,
+    health,
+    orders,
+    pages,
+    reasons,
+    reports,
+    request_numbers,
+)
+from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, HelloDD, Product, store_of
+from holdfast_examples.hello_dd.binding.victims import OWN
+from holdfast_examples.hello_dd.tests.real_store import HOME, PASSWORDS, Store
+from support.tests.controls.control import fake
+
+PUBLISHED = published("hello-dd")
+Begin = Callable[..., World]
+
+
+class Way:
+    """To one of the programs, in place of the observer."""
+
+    def __init__(self, url: str) -> None:
+        self.base = url
+
+    def ask(self, call: Call) -> Answer:
+        headers = {name: value for name, value in call.headers.items() if value}
+        came = ANYBODY.request(call.method, self.base + call.path, json=call.body, headers=headers)
+        return Answer(call.method, call.path, came.status_code, came.text, dict(came.headers), 0.0)
+
+    def send_all(self, calls: Sequence[Call], at_once: int = 0) -> list[Answer]:
+        return [self.ask(call) for call in calls]
+
+
+@pytest.fixture(scope="module")
+def documented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store]:
+    with tempfile.TemporaryDirectory(prefix="hello-dd-") as folder, ExitStack() as ending:
+        postgres = Postgres(Path(folder), HOME / "manifests" / "store.sql", PASSWORDS)
+        ending.callback(postgres.stop)
+        store = Store(tmp_path_factory.mktemp("store"), postgres, ending, DOCUMENTED_ONLY="true")
+        until(store.whole)
+        yield store
+
+
+@pytest.fixture
+def begin(documented: Store) -> Iterator[Begin]:
+    """Begins a scenario under the published profile, with other values under `own`."""
+    programs, begun = documented.programs, []
+    ways = {STOCK: Way(programs["inventory"].url), PRICE: Way(programs["pricing"].url)}
+
+    def scenario(**own: Any) -> World:
+        profile = PUBLISHED.model_copy(update={"own": PUBLISHED.own | own})
+        world = World(fake(profile=profile, cluster=None, run="r1", observer=None, check_lease=lambda: None), "hd")
+        system: Any = HelloDD(world)
+        system.service, system.website = ways.__getitem__, Way(programs["gateway"].url)
+        world.installation = system
+        begun.append(world)
+        return world
+
+    yield scenario
+    for world in begun:
+        world.clean_ups.run()
+
+
+def with_product(world: World) -> World:
+    world.things.put(store_of(world).in_stock())
+    return world
+
+
+def test_the_routes_are_really_gone(documented: Store) -> None:
+    stock, price = (Way(documented.programs[name].url) for name in ("inventory", "pricing"))
+    assert stock.ask(api.add_product("acc-1", 1)).status == price.ask(api.set_price("123", "1.00")).status == 405
+    assert stock.ask(api.set_stock("123", 1)).status == 404
+    assert (
+        documented.customer.get(f"/api/v1/orders/{documented.order({'505': 1}).json()['orderId']}").status_code == 404
+    )
+
+
+def test_each_scenario_counts_from_the_stock_that_it_finds(begin: Begin) -> None:
+    for _ in range(2):
+        world = with_product(begin())
+        expect(orders.buy(world, 2), costs(Decimal("2599.98")), "The sale")
+        orders.demand_sold(world, 2)
+        with pytest.raises(Broken, match="There should be"):
+            orders.demand_sold(world, 0)
+        left = world.things.get(Product).left - 2
+        expect(orders.buy(world, left + 1), is_refused_because(reasons.only_left(left)), "The order")
+        world.clean_ups.run()
+
+
+def test_pages_are_compared_with_what_the_services_say(begin: Begin, documented: Store) -> None:
+    world = with_product(begin())
+    for opened in (pages.open_page(world, known=True), pages.check_products(world, 8, with_unknown=True)):
+        world.things.put(opened)
+        expect(pages.beside_stored(world), pages.show(pages.PARTS), "The page")
+    documented.order({"456": 1}).raise_for_status()  # now the page is stale
+    with pytest.raises(Broken, match="reservedStock is 0 instead of 1"):
+        expect(pages.beside_stored(world), pages.show(pages.PARTS), "The page")
+    assert [pages.check_products(world, number).answers[0].status for number in (0, 101)] == [422, 422]
+
+
+def test_a_change_of_the_stock_is_seen_without_the_tables(begin: Begin, documented: Store) -> None:
+    attempt = orders.enter_mistakes(with_product(begin(products=["789"])), [{"mistake": "a quantity of zero"}])
+    assert not attempt.changes()
+    documented.order({"789": 1}).raise_for_status()
+    assert attempt.changes() == ["what is set aside is 1 instead of 0"]
+
+
+def test_a_product_that_runs_out_is_passed_over_and_too_little_stock_skips(begin: Begin, documented: Store) -> None:
+    documented.order({"101": 16}).raise_for_status()
+    system = store_of(begin(products=[101, 202]))
+    assert system.in_stock().id == "202"
+    with pytest.raises(Skipped, match=r"10 pieces left: 101 has 9\. Restock one"):
+        system.in_stock()
+    with pytest.raises(Skipped, match="20000 pieces left"):
+        customers.come(fake(in_plenty=system.in_plenty, pace=float), "buying")
+    with pytest.raises(Skipped, match="needs 8 products, and the profile names 2"):
+        system.shelf(8)
+
+
+def test_a_product_that_is_not_there_is_a_mistake_of_the_profile(begin: Begin) -> None:
+    with pytest.raises(Unknown, match=r"(?s)does not tell of the product 999.*own\.products"):
+        store_of(begin(products=["999"])).in_stock()
+
+
+def test_scenarios_take_turns_with_the_fixed_products(begin: Begin) -> None:
+    first, second = with_product(begin()), threading.Thread(target=with_product, args=[begin()])
+    second.start()
+    second.join(1)
+    assert second.is_alive()
+    first.clean_ups.run()
+    second.join(10)
+    assert not second.is_alive()
+
+
+@pytest.mark.parametrize(
+    ("door", "use"),
+    [
+        ("new_products", lambda world: store_of(world).take_in(1, Decimal(1))),
+        ("new_products", lambda world: store_of(world).change(Product("123", 1, Decimal(1)), 2, Decimal(1))),
+        ("store_tables", lambda world: store_of(world).stored("SELECT 1")),
+        ("store_tables", lambda world: list(customers.Customers(fake(), "", "", system=store_of(world)).stored(""))),
+        ("order_look_up", lambda world: store_of(world).look_up("ORD-1")),
+        ("order_keys", lambda world: orders.buy_twice(world, 1, 1)),
+        ("stock_release", lambda world: OWN[0].troubles["fails"](world, 1)),
+        ("report_worker", reports.keep_busy),
+        ("store_telemetry", busy_day.live),
+        ("failure_token", lambda world: health.simulate(world, staff=False)),
+    ],
+)
+def test_a_shut_door_skips_whoever_forgot_its_tag(begin: Begin, door: str, use: Callable[[World], object]) -> None:
+    with pytest.raises(Skipped) as skipped:
+        use(begin())
+    assert str(skipped.value) == PUBLISHED.lacking(f"own.{door}")
+
+
+def test_a_number_is_found_in_logs_of_any_format() -> None:
+    logs = {"gateway": "GET / r1", STOCK: '{"id": "r1"}', PRICE: "GET / r2"}
+    system = fake(profile=PUBLISHED, namespace="", parts=fake(ready_pods=lambda part: [fake(name=part)]))
+    system.cluster = fake(logs=lambda _, pod, *__, **___: logs[pod])
+    world = fake(installation=system, things=fake(latest=lambda _: fake(answers=[fake(sent_id="r1")])))
+    assert request_numbers._not_logged(world) == ["1 of 1 requests are not in the log of the price service"]
+
+
+def test_general_sentences_that_read_the_json_of_logs_are_tagged() -> None:
+    reading = [tags for one, tags in scenarios("hello-dd") if any(" log of " in step.name for step in one.steps)]
+    assert reading
+    assert all("needs.own.store_telemetry" in tags for tags in reading)
+
+
+def test_so_many_promises_need_what_only_the_example_has() -> None:
+    example = load_profile("hello-dd")
+    assert tuple(map(len, promises_by_reach(example))) == (32, 0, 0)
+    assert tuple(map(len, promises_by_reach(PUBLISHED))) == (5, 9, 18)
+    with_proxy = PUBLISHED.model_copy(update={"fault_proxy": example.fault_proxy, "traces": example.traces})
+    assert tuple(map(len, promises_by_reach(with_proxy))) == (16, 9, 7)
