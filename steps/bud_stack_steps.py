@@ -32,6 +32,7 @@ from holdfast_examples.bud_stack.binding.work import (
 )
 from holdfast_examples.bud_stack.binding.work.forms import Sight
 from holdfast_examples.bud_stack.binding.work.operating import Deed
+from holdfast_examples.common.binding.doors import demand_open
 
 
 @given("a customer has an account")
@@ -163,6 +164,7 @@ def closed_stays_closed(context: BehaveContext) -> None:
 )
 def unserved_were_told(context: BehaveContext, limit: Duration) -> None:
     """Or that nobody knows whether it was done; nobody was left without an answer."""
+    demand_open(context.world.installation.profile, "refusal_codes")
     refused = served.refusals(context.world.incident).attempts
     expect(refused, customers.were_told_why(limit), "Customers were not told clearly why they are not served")
 
@@ -356,8 +358,12 @@ def platform_shows(context: BehaveContext, complaints: Callable[[BudStack], list
 @then("no model can be deployed to the cluster", formerly="no model can be deployed to it")
 def no_model_can_be_deployed(context: BehaveContext) -> None:
     """An operator who chooses the cluster is told that it is not available."""
-    tried = mistakes.choose_anyway(platform_of(context.world))
-    expect(tried, is_refused_because(UNAVAILABLE), "A cluster that is not available could be chosen")
+    system = platform_of(context.world)
+    expect(
+        mistakes.choose_anyway(system),
+        is_refused_because(system.reason(UNAVAILABLE.text)),
+        "A cluster that is not available could be chosen",
+    )
 
 
 @then("the model answers again within {limit:Duration}")

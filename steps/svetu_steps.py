@@ -70,7 +70,7 @@ def checks_pass(context: BehaveContext, limit: Duration) -> None:
 @then("the search index has answered")
 def index_has_answered(context: BehaveContext) -> None:
     """The listings service says so beside its answer; a search of all listings would be too slow for many."""
-    expect(context.world.things.get(visits.Visits), visits.come_from_index(), "The search does without its index")
+    visits.demand_from_index(context.world)
 
 
 @then("the listings service has at most {limit:Count} connections to its database")

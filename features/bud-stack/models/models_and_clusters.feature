@@ -1,3 +1,4 @@
+@needs.own.platform_tables
 Feature: Cloud models and clusters
 
   Operators add models that run in a provider's cloud, and clusters on which the platform can run
@@ -5,13 +6,13 @@ Feature: Cloud models and clusters
 
   Rule: A cloud model is in the catalogue when the platform says so
 
-    @BS-201 @smoke
+    @BS-201 @smoke @needs.own.example_models
     Scenario: A cloud model is added exactly once
       When the operator adds a cloud model
       Then the work is completed within 10 seconds
       And the cloud model is listed exactly once, with the settings that were entered
 
-    @BS-201
+    @BS-201 @needs.own.example_models
     Scenario: A cloud model of unknown origin is not added
       When the operator adds a cloud model of unknown origin
       Then the operator is told within 10 seconds that the origin of the model is unknown
@@ -19,7 +20,7 @@ Feature: Cloud models and clusters
 
   Rule: A cluster is added completely, or not at all
 
-    @BS-221 @critical @needs.own.clusters
+    @BS-221 @critical @needs.own.clusters @needs.own.internal_routes
     Scenario: A new cluster is available within a minute, with its real size
       When the operator adds a cluster
       Then the work is completed within 60 seconds
@@ -56,7 +57,7 @@ Feature: Cloud models and clusters
 
   Rule: The platform suggests only clusters that have room
 
-    @BS-241 @needs.own.clusters
+    @BS-241 @needs.own.clusters @needs.own.example_models @needs.own.internal_routes
     Scenario Outline: The right clusters are suggested for <wish>
       Given there are a small, cheap cluster and a large, expensive cluster
       When the operator asks which clusters are fit for <wish>
@@ -69,7 +70,7 @@ Feature: Cloud models and clusters
         | a model that is too large                      |
         | a speed that no model reaches                  |
 
-    @BS-241 @BS-505 @needs.own.clusters
+    @BS-241 @BS-505 @needs.own.clusters @needs.own.example_models @needs.own.internal_routes
     Scenario: A cluster cannot be chosen for more users than it can still serve
       Given the operator has deployed a model
       When the operator chooses the cluster for one user more than it has room for

@@ -1,3 +1,4 @@
+@needs.own.platform_tables @needs.own.example_models
 Feature: Many models and many questions
 
   Before a release the platform must show that it stands a busy day: several operators order at the
@@ -6,14 +7,14 @@ Feature: Many models and many questions
 
   Rule: Orders at the same moment do not get in each other's way
 
-    @BS-501 @serial @needs.own.clusters
+    @BS-501 @serial @needs.own.clusters @needs.own.internal_routes
     Scenario: Five models are deployed at the same moment
       When the operator deploys five models at the same moment
       Then the work is completed within 180 seconds
       And each model runs exactly once, with the settings that were entered
       And application, database, gateway and cluster agree within 10 seconds which models run
 
-    @BS-501 @needs.own.clusters
+    @BS-501 @needs.own.clusters @needs.own.internal_routes
     Scenario: Of two models with one name exactly one is deployed
       When the operator deploys two models under one name at the same moment
       Then exactly one of these requests succeeds

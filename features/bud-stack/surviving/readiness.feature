@@ -5,12 +5,12 @@ Feature: Readiness of the platform for models
 
   Rule: One check says whether every part really works
 
-    @BS-602 @smoke @critical
+    @BS-602 @smoke @critical @needs.own.example_models @needs.own.internal_routes
     Scenario: Every part of the platform does a piece of its real work
       When the health of the platform is looked up
       Then the health check shows within 60 seconds that every part works
 
-    @BS-602 @disruptive @needs.fault_proxy
+    @BS-602 @disruptive @needs.fault_proxy @needs.own.example_models @needs.own.internal_routes
     Scenario: Two parts that do no work are both named
       The status pages of both parts stay green meanwhile.
 

@@ -1,3 +1,4 @@
+@needs.own.platform_tables @needs.own.example_models
 Feature: Services working together
 
   The application gives orders to other services, and hears of their progress by messages. Answers
@@ -5,7 +6,7 @@ Feature: Services working together
 
   Rule: Work is started exactly once
 
-    @BS-341 @needs.own.clusters
+    @BS-341 @needs.own.clusters @needs.own.internal_routes
     Scenario Outline: The button for <order> is pressed twice, and the work is done once
       Given the operator has filled in the form for <order>
       When the operator presses the button twice
@@ -18,7 +19,7 @@ Feature: Services working together
         | a cluster |
         | a model   |
 
-    @BS-341 @disruptive @needs.own.clusters @needs.fault_proxy
+    @BS-341 @disruptive @needs.own.clusters @needs.fault_proxy @needs.own.internal_routes
     Scenario Outline: The answer to the order for <order> is lost, and the work is done once
       Given the operator has filled in the form for <order>
       When the next answer of the cluster service is lost
@@ -69,7 +70,7 @@ Feature: Services working together
 
   Rule: Every message of progress arrives
 
-    @BS-345 @disruptive @needs.own.clusters @needs.own.fault_account
+    @BS-345 @disruptive @needs.own.clusters @needs.own.fault_account @needs.own.internal_routes
     Scenario Outline: No step is lost when <failure>
       Given no service is starting or stopping
       When the operator deploys a model that starts slowly
@@ -82,14 +83,14 @@ Feature: Services working together
         | every instance of the application is stopped |
         | the record of the work is locked             |
 
-    @BS-345 @smoke
+    @BS-345 @smoke @needs.own.redis_streams
     Scenario: Unreadable messages are set aside, and change nothing
       Given the operator has added a cloud model
       When the application gets two unreadable messages
       Then both messages are set aside within 30 seconds
       And nothing stored has changed
 
-    @BS-345 @needs.own.clusters
+    @BS-345 @needs.own.clusters @needs.own.redis_streams
     Scenario: Unreadable messages hold up no others
       Given the operator has added a cloud model
       When the application gets two unreadable messages

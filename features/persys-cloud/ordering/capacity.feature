@@ -1,3 +1,4 @@
+@needs.own.example_servers @needs.own.answer_fields
 Feature: Room on the servers
 
   A workload that lands on a server without the disk, the port or the memory that it needs
@@ -6,7 +7,7 @@ Feature: Room on the servers
 
   Rule: A workload runs only on a server that offers what it needs
 
-    @PC-651 @needs.own.several_servers
+    @PC-651 @needs.own.several_servers @needs.own.cloud_telemetry
     Scenario Outline: A workload for <need> is placed there
       When a customer orders a workload for <need>
       Then every answer comes within 2 seconds
@@ -43,7 +44,7 @@ Feature: Room on the servers
 
   Rule: Every server gets its share of the workloads
 
-    @PC-654 @PC-702 @serial @needs.own.several_servers
+    @PC-654 @PC-702 @serial @needs.own.several_servers @needs.own.cloud_telemetry
     Scenario: Equal workloads are spread over all servers, and counted
       Given the metrics of all parts have been read
       When customers order 30 web servers one after the other
@@ -51,7 +52,7 @@ Feature: Room on the servers
       And the fullest server has at most 4 workloads more than the emptiest
       And the metrics show exactly these requests, workloads and repairs
 
-    @PC-654 @PC-105 @disruptive @needs.own.several_servers
+    @PC-654 @PC-105 @disruptive @needs.own.several_servers @needs.own.cloud_telemetry
     Scenario: A server that joins while customers order gets new workloads
       Given customers are ordering workloads
       When a new server joins

@@ -1,3 +1,4 @@
+@needs.own.example_servers @needs.own.answer_fields
 Feature: Ordering workloads
 
   A customer orders a program at the gateway, and ten seconds later it serves on one of the
@@ -25,7 +26,7 @@ Feature: Ordering workloads
       Then the workload is shown as failed within 30 seconds
       And for 2 seconds the other workloads are left alone
 
-    @PC-119 @PC-114
+    @PC-119 @PC-114 @needs.own.repositories
     Scenario Outline: A customer can run <something>
       When a customer orders <something>
       Then every workload runs exactly once within 60 seconds
@@ -70,7 +71,7 @@ Feature: Ordering workloads
       Then every workload runs exactly once within 15 seconds
       And the status showed every change on the server within 4 seconds, and never too early
 
-    @PC-118 @PC-652
+    @PC-118 @PC-652 @needs.own.workload_routes
     Scenario: The port and the room of a removed workload can be ordered again
       Given a web server that takes most of a server is running
       When the customer removes the web server
@@ -78,7 +79,7 @@ Feature: Ordering workloads
       When a customer orders the same port and the same share of the server again
       Then every workload runs exactly once within 15 seconds
 
-    @PC-118 @PC-114
+    @PC-118 @PC-114 @needs.own.workload_routes
     Scenario: A removed workload is as unknown as one that never was
       Given a web server is running
       When the customer removes the web server

@@ -1,3 +1,4 @@
+@needs.own.example_servers @needs.own.answer_fields
 Feature: Status and output of workloads
 
   Customers cannot look at the servers: status and output are all that they have.
@@ -33,7 +34,7 @@ Feature: Status and output of workloads
 
   Rule: Nobody has to wait for a workload that takes long
 
-    @PC-401 @critical @slow
+    @PC-401 @critical @slow @needs.own.repositories
     Scenario: Slow workloads are accepted at once, and their progress is shown
       When customers order 20 web servers, jobs of a minute and repositories that take half a minute one after the other
       Then every answer comes within 2 seconds

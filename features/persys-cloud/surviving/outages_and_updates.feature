@@ -1,3 +1,4 @@
+@needs.own.example_servers @needs.own.answer_fields
 Feature: Outages and updates of the cloud
 
   Servers fall silent, networks fail, the database is lost, and new versions come every week.
@@ -30,7 +31,7 @@ Feature: Outages and updates of the cloud
 
   Rule: In a network failure every customer has an answer in time
 
-    @PC-621 @critical @disruptive
+    @PC-621 @critical @disruptive @needs.own.leader
     Scenario Outline: No order is lost or doubled while <something fails>
       Given a web server is running
       And customers are ordering workloads
@@ -72,7 +73,7 @@ Feature: Outages and updates of the cloud
 
   Rule: Customers do not notice a new version
 
-    @PC-710 @disruptive
+    @PC-710 @disruptive @needs.own.workload_routes
     Scenario: New versions of gateway and scheduler are released without one failed request
       Some customers connect anew for each request, some keep their connection open, and some send their orders slowly.
 

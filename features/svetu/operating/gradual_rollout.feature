@@ -1,3 +1,4 @@
+@needs.own.copier @needs.own.side_headers @needs.own.market_telemetry
 Feature: Gradual roll-out
 
   Customers are moved from the monolith to the listings service step by step: first
@@ -6,6 +7,7 @@ Feature: Gradual roll-out
 
   Rule: Nobody is moved before the operator wants it
 
+   
     Scenario Outline: At a roll-out of 0 %, <people> are served by the <side>
       When <number> <people> publish, open, search for, change and remove a listing one after the other
       Then everybody is served by the <side>

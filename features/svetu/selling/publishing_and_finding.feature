@@ -32,12 +32,12 @@ Feature: Publishing and finding listings
       Then everybody gets the right listing
       And the listings service has at most 10 connections to its database
 
-    @SV-404
+    @SV-404 @needs.own.copier @needs.own.side_headers
     Scenario: Both sides find the same listings by word, category and price
       When a seller publishes listings in several categories and at several prices
       Then both sides find these listings by word, category and price within 5 seconds
 
-    @SV-404 @needs.own.search_index
+    @SV-404 @needs.own.search_index @needs.own.copier
     Scenario: Search finds every listing that is for sale, and none that was removed
       When 3 invited customers remove a listing one after the other
       And 20 direct callers search for a listing one after the other
@@ -46,17 +46,18 @@ Feature: Publishing and finding listings
 
   Rule: A new, changed or removed listing looks the same everywhere within five seconds
 
-    @SV-406 @critical
+    @SV-406 @critical @needs.own.copier
     Scenario Outline: A listing that <somebody> <does> is the same everywhere
       When <somebody> <does> a listing
       Then the database has the listing exactly as confirmed
       And monolith and listings service hold the same listings within 5 seconds
 
-      @smoke
+      @smoke @needs.own.side_headers
       Examples: New listings
         | somebody            | does      |
         | an invited customer | publishes |
 
+      @needs.own.side_headers
       Examples: Other changes
         | somebody             | does      |
         | an ordinary customer | publishes |
@@ -72,7 +73,7 @@ Feature: Publishing and finding listings
         | a direct caller | changes   |
         | a direct caller | removes   |
 
-    @SV-201 @SV-406
+    @SV-201 @SV-406 @needs.own.copier
     Scenario: A listing with a mistake is refused on both sides, and nothing of it is stored
       When a seller publishes one listing for each of these mistakes:
         | mistake               |

@@ -1,3 +1,4 @@
+@needs.own.copier @needs.own.side_headers
 Feature: Crashes, lost databases and releases of the marketplace
 
   Programs crash, databases are lost, and new versions come every week. Nobody should have

@@ -19,6 +19,7 @@ from holdfast_examples.bud_stack.binding import platform
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import BudStack, bearing, platform_of
 from holdfast_examples.bud_stack.binding.work.forms import ORDINARY
+from holdfast_examples.common.binding.doors import demand_open
 
 Check = Callable[[BudStack], Sequence[str]]
 
@@ -39,7 +40,11 @@ def _gateway(system: BudStack) -> Sequence[str]:
 
 def _database(system: BudStack) -> Sequence[str]:
     newest = "SELECT max(version) AS version FROM schema_migrations"
-    found = {name: system.rows(newest, database=name)[0]["version"] for name in system.own.schemas}
+    found = {
+        name: system.rows(newest, database=name)[0]["version"]
+        for name in system.own.schemas
+        if system.own.platform_tables
+    }
     behind = [
         f"{name} has the schema {has} instead of {system.own.schemas[name]}"
         for name, has in found.items()
@@ -85,6 +90,7 @@ class Health:
 
 def look_up(world: World) -> Health:
     """Every part, also after one that does not work."""
+    demand_open(world.installation.profile, "internal_routes", "example_models")
     system, wrong, begun = platform_of(world), dict[str, Sequence[str]](), SYSTEM_CLOCK.now()
     for part, check in CHECKS.items():
         try:

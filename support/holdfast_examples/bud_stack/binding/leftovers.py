@@ -41,6 +41,9 @@ WHERE mark IS NOT NULL AND since < now() - make_interval(secs => %s)"""
 
 def remove(system: BudStack) -> None:
     """Raises Broken when something stays; everything else goes all the same, the scenario's clusters last."""
+    if not system.own.platform_tables:
+        _remove_accounts(system)
+        return
     with ExitStack() as afterwards:
         if system.world.suite.once.first("remove what killed runs have left on the platform"):
             afterwards.callback(_remove_abandoned, system)
@@ -49,6 +52,17 @@ def remove(system: BudStack) -> None:
         for asked, place in reversed(_THERE.items()):
             afterwards.callback(_remove_all, system, asked, _finding(place))
         _end_work(system)
+
+
+def _remove_accounts(system: BudStack) -> None:
+    """With their projects, as far as the operator sees them. No form is begun where the tables cannot be read."""
+    there = [one["id"] for one in system.accounts()]
+    owners = {*there, *system.account_ids}
+    projects = (one["project"] for one in system.listed(system.operator, "/projects/?", "projects")) if owners else ()
+    due = [f"/projects/{one['id']}" for one in projects if one["created_by"] in owners]
+    due += [f"/users/{one}" for one in there]
+    for answer in system.ask_all([system.by(system.operator, f"DELETE {path}") for path in due], 1):
+        expect(answer, answered(200), "Something that the scenario has made cannot be removed")
 
 
 def _finding(place: str) -> str:

@@ -18,10 +18,12 @@ from holdfast.profiles import model
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.installation import InClusterClient, Installation
+from holdfast.scenario.refusals import Reason
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast_examples.bud_stack.binding.reasons import REASONS
+from holdfast_examples.bud_stack.binding.reasons import REASONS, UNAVAILABLE
 from holdfast_examples.bud_stack.binding.settings import Own
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 
 if TYPE_CHECKING:  # all of them know the platform
@@ -70,13 +72,14 @@ class BudStack(OnPostgresAndRedis):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
-    version_setting, ready_page = "SERVICE_VERSION", "/readyz"
+    version_setting = "SERVICE_VERSION"
     calm_s = 0.5  # two looks: the removal of what the scenario has made follows, which takes seconds
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
         self.world, self.begun = world, SYSTEM_CLOCK.now()
         self.people: list[Person] = []  # who have signed up; the first is "the customer"
+        self.account_ids: set[str] = set()  # of those, as far as asked for; a deleted account is not listed any more
         self.targets: list[Target] = []
         self.ordered: list[Work] = []  # everything, in its order
         self.current: Sequence[Work] = ()  # "the work"
@@ -88,6 +91,18 @@ class BudStack(OnPostgresAndRedis):
     def own(self) -> Own:
         """What the profile says of this platform alone."""
         return Own.model_validate(self.profile.own)
+
+    @property
+    def ready_page(self) -> str:  # type: ignore[override]
+        """See Installation."""
+        return self.profile.entry(self.application).health or "/readyz"
+
+    def reason(self, text: str) -> Reason:
+        """See Installation. Without the example's codes only the status is judged."""
+        known = UNAVAILABLE if text == UNAVAILABLE.text else super().reason(text)
+        if self.own.refusal_codes:
+            return known
+        return replace(known, told={}, also=[replace(one, told={}) for one in known.also])
 
     @cached_property
     def mark(self) -> str:
@@ -155,7 +170,9 @@ class BudStack(OnPostgresAndRedis):
 
     def id_of(self, who: Person) -> str:
         """Of the account."""
-        return str(self.do(who, "GET /users/me").told("user.id"))
+        found = str(self.do(who, "GET /users/me").told("user.id"))
+        self.account_ids |= {found} if who in self.people else set()
+        return found
 
     def project_of(self, who: Person) -> str:
         """The id of the first one; never that of somebody else, whatever is shown. Raises Unknown without any."""
@@ -201,6 +218,11 @@ class BudStack(OnPostgresAndRedis):
             if len(entries) < _PAGE:
                 return
 
+    def accounts(self) -> list[Mapping[str, Any]]:
+        """Those of the scenario that are not deleted, as the operator sees them."""
+        shown = self.listed(self.operator, f"/users/?email={self.mark}&search=true&", "users")
+        return [one for one in shown if self.mark in one["email"].lower() and one["status"] != "deleted"]
+
     def everywhere(self, part: str, calls: Sequence[Call]) -> list[Answer]:
         """Each call at each instance of a part. Raises Unknown when none is ready."""
         if not (pods := self.parts.ready_pods(part)):
@@ -217,19 +239,21 @@ class BudStack(OnPostgresAndRedis):
 
     def as_service(self, call: Call) -> Call:
         """The same with the credential of the services."""
+        demand_open(self.profile, "internal_routes")
         return replace(call, headers={**call.headers, "X-App-Api-Token": self.secret(self.own.service_token)})
 
     # Stores
 
     def rows(self, statement: str, *values: Any, database: str = OF_APPLICATION) -> list[Row]:
         """What a database says."""
+        demand_open(self.profile, "platform_tables")
         reader = SqlClient(self.observer, replace(self._reader, database=database), self.database.entry.port)
         return reader.ask(self.database.leader_address, statement, values)
 
     def meddler(self, database: str) -> SqlClient:
-        """May hold locks there. Raises Unknown when the profile names no such account."""
-        if self.own.fault_account is None:
-            raise Unknown("the profile names no account that may hold a lock (key `fault_account`)")
+        """May hold locks there."""
+        demand_open(self.profile, "platform_tables", "fault_account")
+        assert self.own.fault_account is not None
         return SqlClient(self.observer, self._account(self.own.fault_account, database), self.database.entry.port)
 
     def in_cache(self, *commands: Sequence[str]) -> list[Any]:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from holdfast.profiles.model import Account, Section
 
 _PLACE = r"^([^/]+/[^/]+)?$"
+_KEYS = {"internal_routes": "service_token", "platform_tables": "schemas"}
 
 
 class Sessions(Section):
@@ -64,7 +65,7 @@ class Own(Section):
 
     operator: Account
     """an administrator: `user` is the address, `secret` has the password"""
-    service_token: str = Field(pattern=r"^[^/]+/[^/]+$")
+    service_token: str = Field("", pattern=_PLACE)
     """<secret>/<key> of the credential by which the services know each other"""
     entrance_token: str = Field("", pattern=_PLACE)
     """<secret>/<key> of what lets the suite name a sender address, as an entrance does; empty: nothing is needed"""
@@ -74,7 +75,7 @@ class Own(Section):
     """seconds that `access`, a `session` and a `remembered` one last"""
     protection: Protection
     """`attempts` and `seconds` of `login`, `sign_up`, `renewal` and `lock`; seconds of a mailed code, `code_s`"""
-    schemas: dict[str, str]
+    schemas: dict[str, str] = {}  # noqa: RUF012 (pydantic copies defaults)
     """each database -> the version of its newest migration"""
     clusters: bool = False
     """whether the suite may make namespaces, and give them to the platform as clusters"""
@@ -84,3 +85,20 @@ class Own(Section):
     """an account of the database that may hold a lock on workflows and usage, and let a key expire"""
     dapr: Dapr | None = None
     """the sidecars of Dapr: `workloads` that have one, their `components` by name and type, `topics`, and `port`"""
+    platform_tables: bool = True
+    """whether the databases have the example's tables, such as account, workflow_event and schema_migrations"""
+    example_models: bool = True
+    """whether the catalogue has the example's models, bud/echo-* and ref/*, and shows them at /model-info/catalogue"""
+    redis_streams: bool = True
+    """whether mails and messages of progress lie in the example's streams in the cache"""
+    internal_routes: bool = True
+    """whether the services call each other by the example's routes, with X-App-Api-Token"""
+    refusal_codes: bool = True
+    """whether refusals have the example's `error.code`"""
+
+    @model_validator(mode="after")
+    def _open_doors_have_their_keys(self) -> Own:
+        for door, key in _KEYS.items():
+            if getattr(self, door) and key not in self.model_fields_set:
+                raise ValueError(f"`{door}` is true, which needs `{key}`: add it, or set `{door}: false`")
+        return self

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from holdfast_examples.bud_stack.binding.checks import Complaints
 from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.common.binding.doors import demand_open
 
 # Without what changes by itself, and without what must not be shown.
 _ROWS = """
@@ -26,6 +27,7 @@ UNION ALL SELECT 'model ' || model::text FROM model, mark
 UNION ALL SELECT 'workflow ' || (id, status, current_step, reason, triggered_at, cancelled_at, steps, inputs)::text
   FROM workflow WHERE id = ANY(%s::uuid[])
 """
+_OF_ACCOUNTS = ("id", "email", "name", "role", "user_type", "status")
 
 
 def _everything(system: BudStack, workflows: Collection[str]) -> set[str]:
@@ -37,12 +39,34 @@ def _everything(system: BudStack, workflows: Collection[str]) -> set[str]:
 
 
 def watch(system: BudStack) -> Complaints:
-    """What will be stored otherwise than it is now."""
+    """What will be stored otherwise than it is now. Without the tables, whoever asks for it is skipped."""
+    if not system.own.platform_tables:
+        return lambda: _unseen(system)
     workflows = set(system.workflows)
-    before = _everything(system, workflows)
+    return _changes(lambda: _everything(system, workflows))
+
+
+def watch_accounts(system: BudStack) -> Complaints:
+    """The same where only accounts and the customer's projects can change: these the platform shows, too."""
+    return watch(system) if system.own.platform_tables else _changes(lambda: _shown(system))
+
+
+def _shown(system: BudStack) -> set[str]:
+    projects = system.listed(system.customer, "/projects/?", "projects") if system.people else ()
+    accounts = {f"account {[one.get(name) for name in _OF_ACCOUNTS]}" for one in system.accounts()}
+    return accounts | {f"project {one['project']['name']}" for one in projects}
+
+
+def _unseen(system: BudStack) -> list[str]:
+    demand_open(system.profile, "platform_tables")
+    return []
+
+
+def _changes(look: Callable[[], set[str]]) -> Complaints:
+    before = look()
 
     def changes() -> list[str]:
-        now = _everything(system, workflows)
+        now = look()
         return [*(f"now: {one}" for one in sorted(now - before)), *(f"before: {one}" for one in sorted(before - now))]
 
     return changes

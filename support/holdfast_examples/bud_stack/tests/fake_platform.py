@@ -43,7 +43,7 @@ class FakePlatform(BudStack):
         self._tables, self._stream = tables or {}, stream
         self.profile, self.begun = load_profile("bud-stack"), SYSTEM_CLOCK.now()
         self.people, self.targets, self.questions, self.meanwhile = [ANNA], [], [], []
-        vars(self).update(mark="hf-1", operator=ANNA, _entrance_token="", **has)
+        vars(self).update(mark="hf-1", operator=ANNA, _entrance_token="", account_ids=set(), **has)
         self.ordered = list(getattr(self, "current", ()))
 
     def ask_all(self, calls: Sequence[Call], at_once: int = 0) -> list[Answer]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import math
 import os
+import re
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -16,10 +17,12 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Answer
 from holdfast.kube.clock import refined
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.refusals import Reason
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.web.logs import parsed
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import tls_requests
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
 from holdfast_examples.persys_cloud.binding.engines import Engines
@@ -36,6 +39,13 @@ _FORGOTTEN_S = 3600.0  # after so long a workload of the suite belongs to a run 
 _AT_ONCE = 8  # requests at the same time where nobody waits for them
 _REMOVAL_S = 120.0  # for the most that a scenario orders, on a busy machine
 _REMOVED = Check("no workload of the scenario left", "What a customer has ordered cannot be removed")
+# Routes that only the example has -> their doors.
+_ROUTES = {
+    re.compile(r"/workloads/(?!schedule$)[^/]+"): "workload_routes",
+    re.compile(r"/workloads/[^/]+/desired-state"): "stop_and_start",
+    re.compile(r"/workloads/[^/]+/logs.*"): "output",
+    re.compile(r"/reconciliation/stats"): "repair_statistics",
+}
 
 
 @dataclass(slots=True)
@@ -71,7 +81,7 @@ class PersysCloud(Installation):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
-    version_setting, ready_page = "SERVICE_VERSION", "/readyz"
+    version_setting = "SERVICE_VERSION"
     calm_s = 0.5  # two looks: the removal of the scenario's workloads follows, which takes seconds and needs every part
 
     def __init__(self, world: World) -> None:
@@ -89,6 +99,17 @@ class PersysCloud(Installation):
         return Own.model_validate(self.profile.own)
 
     @property
+    def ready_page(self) -> str:  # type: ignore[override]
+        """See Installation."""
+        return self.profile.entry(self.application).health or "/readyz"
+
+    def reason(self, text: str) -> Reason:
+        """See Installation."""
+        if (known := super().reason(text)).told:
+            demand_open(self.profile, "answer_fields")
+        return known
+
+    @property
     def it(self) -> Order:
         """The workload that the scenario speaks of. Raises Unknown when there is none."""
         if not self.meant:
@@ -100,8 +121,9 @@ class PersysCloud(Installation):
     @cached_property
     def prefix(self) -> str:
         """How the id of everything begins that this scenario orders; all of it is removed afterwards."""
+        demand_open(self.profile, "example_servers")  # elsewhere nothing could be watched, or removed for sure
         prefix = f"{OURS}{secrets.token_hex(4)}-"  # eight digits: no two scenarios share them
-        if self._suite.once.first("remove the workloads of runs that were killed"):
+        if self.own.workload_routes and self._suite.once.first("remove the workloads of runs that were killed"):
             for name, record in self.records.read(WORKLOADS + OURS).items():
                 if self.now() - moment_of(record["createdAt"]) > _FORGOTTEN_S:
                     self.ask(self.schedulers.to("DELETE", f"/workloads/{name}"))
@@ -168,6 +190,8 @@ class PersysCloud(Installation):
 
     def ask_all(self, requests: Sequence[Request], at_once: int = 0, within: float = ANSWER_S) -> list[Answer]:
         """So many at the same time, or all of them; whatever happens is an answer."""
+        paths = {one.call.path for one in requests}
+        demand_open(self.profile, *(door for route, door in _ROUTES.items() if any(map(route.fullmatch, paths))))
         came = tls_requests.send(self.observer, self.run, requests, at_once, within)
         self.answers += came
         return came
@@ -197,10 +221,12 @@ class PersysCloud(Installation):
     @cached_property
     def engines(self) -> Engines:
         """The container engines."""
+        demand_open(self.profile, "example_servers")
         return Engines(self, self.own)
 
     def calls_at_github(self, about: str) -> list[str]:
         """The paths that the stand-in was asked for, where this text is in the path or the request's number."""
+        demand_open(self.profile, "repositories")
         answer = self.aside(self.plain(GITHUB).to("GET", f"/_calls?about={about}"))
         if answer.told("calls") is None:
             raise Unknown(f"the stand-in for GitHub does not tell who has called: {answer}")
@@ -214,6 +240,7 @@ class PersysCloud(Installation):
 
     def lines(self, part: str, **fields: object) -> list[Record]:
         """The lines of that time that have these fields, in the order of their moments."""
+        demand_open(self.profile, "cloud_telemetry")
         told = (line for line in map(parsed, self.log_of(part).splitlines()) if line and fields.items() <= line.items())
         return sorted(
             (line for line in told if moment_of(line["ts"]) >= self.started), key=lambda line: str(line["ts"])
@@ -239,12 +266,14 @@ class PersysCloud(Installation):
     def unserved(self) -> list[str]:
         """See Installation: a gateway without service discovery, and a server that the schedulers do not know."""
         try:
-            return [*self.astray(), *self._unknown_servers()]
+            return [*self.astray(), *(self._unknown_servers() if self.own.example_servers else ())]
         except Unknown as unknown:
             return [str(unknown)]
 
     def astray(self) -> Iterator[str]:
-        """Which gateway does not use a scheduler that is there, found by service discovery."""
+        """Which gateway does not use a scheduler that is there, found by service discovery; as far as it tells."""
+        if not self.own.status_pages:
+            return
         there = {pod.ip for pod in self.parts.ready_pods(SCHEDULER)}
         for name, page in self.status_pages(GATEWAY).items():
             if page.told("source") != "discovery":
@@ -267,6 +296,8 @@ class PersysCloud(Installation):
         """Past the gateway, which may be what is broken; what the platform leaves on a server is removed there."""
 
         def left() -> list[str]:
+            if not self.own.workload_routes:
+                self.records.delete(WORKLOADS + prefix)
             records = self.records.read(WORKLOADS + prefix)
             wanted = [name for name, one in records.items() if one.get("desiredState") != "Deleted"]
             self.ask_all([self.schedulers.to("DELETE", f"/workloads/{name}") for name in wanted], _AT_ONCE)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from holdfast.profiles.model import Section
 
@@ -11,6 +11,7 @@ GATEWAY, SCHEDULER, AGENT = "gateway", "scheduler", "agent"
 DATABASE, DNS, GITHUB = "database", "DNS server", "GitHub stand-in"
 PROGRAMS = (GATEWAY, SCHEDULER, AGENT)
 _PLACE = r"^[^/]+/[^/]+$"
+_KEYS = {"signed_messages": "agent_secret", "github_standin": "token_key", "repositories": "github"}
 
 
 class Own(Section):
@@ -32,9 +33,9 @@ class Own(Section):
     """the same of a customer whose certificate has ended"""
     server_certificate: str
     """the same of a certificate that is good for servers only, under a name that no part has"""
-    agent_secret: str = Field(pattern=_PLACE)
+    agent_secret: str = Field("", pattern=_PLACE)
     """<secret>/<key> of the key with which schedulers and agents sign, in base64"""
-    token_key: str = Field(pattern=_PLACE)
+    token_key: str = Field("", pattern=_PLACE)
     """<secret>/<key> of the key with which the gateway signs its tokens"""
     domain: str = "persys.local"
     """the domain of service discovery"""
@@ -62,7 +63,7 @@ class Own(Section):
     """an image that exists nowhere"""
     compose_folder: str = "./test-apps/complex-app"
     """the folder on each server with a compose file of two web servers"""
-    github: str = Field(pattern=r"^https?://[^/]+$")
+    github: str = Field("", pattern=r"^https?://[^/]+$")
     """where agents reach the stand-in for GitHub, such as http://github-stub:8090"""
     stop_and_start: bool = False
     """whether customers can stop and start a workload"""
@@ -84,3 +85,24 @@ class Own(Section):
     """whether the suite may look for files in the containers of the platform"""
     github_standin: bool = False
     """whether people sign in at the stand-in, not at GitHub itself"""
+    example_servers: bool = True
+    """whether each agent is a pod as in the example: named as its server, with NODE_* settings, engine and images"""
+    answer_fields: bool = True
+    """whether answers have the example's fields: `workloadId` and `nodeId`, `workloads`, and `error.code`"""
+    workload_routes: bool = True
+    """whether one workload can be read and removed by GET and DELETE /workloads/{id}"""
+    status_pages: bool = True
+    """whether status pages tell what the example's do: how schedulers are found, and what an unready part lacks"""
+    leader: bool = True
+    """whether one scheduler leads, and says so on /health and in the key /prow/leader"""
+    repositories: bool = True
+    """whether the workload `GitHub stand-in` serves the example's repositories, and tells who has called"""
+    cloud_telemetry: bool = True
+    """whether requests get numbers, log lines have the example's JSON fields, and metrics its names"""
+
+    @model_validator(mode="after")
+    def _open_doors_have_their_keys(self) -> Own:
+        for door, key in _KEYS.items():
+            if getattr(self, door) and not getattr(self, key):
+                raise ValueError(f"`{door}` is true, which needs `{key}`: add it, or set `{door}: false`")
+        return self

@@ -23,6 +23,7 @@ from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast.workloads.replacement import await_full_number, stop_all
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.checks import count_from_now
@@ -124,6 +125,7 @@ def _delete_entry(world: World) -> None:
 
 
 def _this_server(world: World) -> tuple[PersysCloud, Pod]:
+    demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     found = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.server]
     if not found:
@@ -164,6 +166,7 @@ def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
 
 
 def _add_server(world: World) -> None:
+    demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     _strike(world, fault := ScaledUp(cloud.namespace, cloud.profile.entry(AGENT).name, _LONGEST_S), [])
     cloud.server = fault.added

@@ -11,8 +11,8 @@ from hamcrest import equal_to
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, eventually
 from holdfast.scenario.world import World
-from holdfast.web.metrics import figures_of
-from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH
+from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.svetu.binding.api import LISTINGS
 from holdfast_examples.svetu.binding.market import BREAKER, INVITED, market_of
 from holdfast_examples.svetu.binding.visits import come
 
@@ -24,7 +24,7 @@ _PAUSE_S = 60.0  # seconds in which it must have closed: twice the pause of the 
 def figures(world: World) -> Mapping[str, float]:
     """What that instance tells now."""
     system = market_of(world)
-    return figures_of(system, MONOLITH, system.monoliths[system.only_at or 0])
+    return system.figures(system.monoliths[system.only_at or 0])
 
 
 def has_opened() -> ComplaintMatcher[Mapping[str, float]]:
@@ -47,6 +47,7 @@ class Trials:
 
 def try_until_closed(world: World) -> Trials:
     """An invited customer asks until it is closed, or for a minute."""
+    demand_open(world.installation.profile, "side_headers")
     people, trials = market_of(world).people(INVITED, 1), Trials()
 
     def look(_: Deadline) -> float:

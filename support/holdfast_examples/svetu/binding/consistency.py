@@ -11,11 +11,11 @@ from holdfast.clients.sql import Row
 from holdfast.scenario.comparison import differences, plain
 from holdfast.scenario.incident import end_failures
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
-from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, TABLES, Svetu, market_of
+from holdfast_examples.svetu.binding.market import INVITED, MAIN, ORDINARY, TABLES, Svetu, market_of
 from holdfast_examples.svetu.binding.visits import OTHER_PICTURES, Visit
 
-_MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # what each side calls the mark of the main picture
 # Everything that both sides know of a listing; those of shops are not copied.
 _ALL = """
 SELECT l.id, l.uuid::text AS uuid, l.user_id, l.category_id, l.title, l.description, l.price, l.currency, l.status,
@@ -66,7 +66,7 @@ def look(system: Svetu, among: Collection[int] | None = None) -> InStep:
 
     `among`: the only listings that count in databases and index.
     """
-    both = {side: _ALL.format(table=table, main=_MAIN[side]) for side, table in TABLES.items()}
+    both = {side: _ALL.format(table=table, main=MAIN[side]) for side, table in TABLES.items()}
     digests = {
         side: {int(row["id"]): row["digest"] for row in system.stored(side, _DIGESTS.format(all=rows))}
         for side, rows in both.items()
@@ -153,6 +153,7 @@ def demand_nothing_copied(world: World, span: float) -> None:
 
     Raises Unknown when it has published none.
     """
+    demand_open(world.installation.profile, "copier")
     system = market_of(world)
     if not system.made:
         raise Unknown("nobody has published a listing that could have been copied")

@@ -14,6 +14,7 @@ from holdfast.observer.ledger import StoredRow, row_of_table
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
     MONOLITH,
@@ -83,6 +84,7 @@ class Customers(Traffic):
 
 def come(system: Svetu, doing: str) -> Customers:
     """Half of them are invited, half ordinary; each group is judged alone. An invited seller publishes beside them."""
+    demand_open(system.profile, "side_headers", "copier")
     people, base = {whose: system.people(whose, 1)[0] for whose in _SIDES}, system.door.base
     one, ledger, seller = system.settled_listing(people["invited"]), new_ledger(system), people["invited"]
     probes: list[ProbeSpec] = []

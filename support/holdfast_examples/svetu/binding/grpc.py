@@ -25,11 +25,14 @@ class GrpcService:
 
     `descriptions` is a file that `protoc --descriptor_set_out` has made of the service's .proto. The path of a call is
     the name of a method, its headers are metadata, and those that came back are the headers of the answer.
+    `package`: where the server has the same service under another one.
     """
 
-    def __init__(self, observer: Observer, base: str, descriptions: Path, name: str, run: str) -> None:
+    def __init__(
+        self, observer: Observer, base: str, descriptions: Path, name: str, run: str, package: str = ""
+    ) -> None:
         self._observer, self._run = observer, run
-        self._base = f"{base}/{name}/"
+        self._base = f"{base}/{package}.{name.rpartition('.')[2]}/" if package else f"{base}/{name}/"
         pool = DescriptorPool()
         for file in FileDescriptorSet.FromString(descriptions.read_bytes()).file:
             pool.Add(file)

@@ -19,6 +19,7 @@ from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import QuestionFailed, Row
 from holdfast.scenario.installation import InClusterClient, Installation
+from holdfast.scenario.refusals import Reason
 from holdfast.scenario.traffic import LONGEST_S, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -26,6 +27,7 @@ from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.web.logs import parsed
 from holdfast.web.metrics import figures_of
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.svetu.binding import api, customers
 from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
@@ -35,6 +37,7 @@ from holdfast_examples.svetu.binding.settings import Own
 
 DATABASES = {MONOLITH: "monolith database", LISTINGS: "listings database"}
 TABLES = {MONOLITH: "marketplace_listings", LISTINGS: "listings"}
+MAIN = {MONOLITH: "is_main", LISTINGS: "is_primary"}  # what each side calls the mark of the main picture
 # Kinds of people.
 ORDINARY, INVITED, STAFF, SIMILAR, DIRECT = "ordinary", "invited", "staff", "similar", "direct"
 VISITOR, MIXED = "visitor", "mixed"
@@ -49,8 +52,8 @@ _SIGNED_IN = timedelta(hours=2)  # longer than any scenario
 _FOR_SALE = """
 SELECT id, title, price, user_id, description, storefront_id,
   (SELECT array_agg(url ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS pictures,
-  (SELECT array_agg(is_main ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS main
-FROM marketplace_listings l
+  (SELECT array_agg({main} ORDER BY display_order) FROM listing_images WHERE listing_id = l.id) AS main
+FROM {table} l
 WHERE (storefront_id IS NOT NULL) = %s AND status = 'active' AND NOT is_deleted AND title NOT LIKE %s
   AND (NOT %s OR EXISTS (SELECT FROM listing_images WHERE listing_id = l.id)) ORDER BY id LIMIT 100
 """
@@ -78,10 +81,15 @@ class Svetu(Installation):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
-    version_setting, ready_page = "SERVICE_VERSION", "/readyz"
+    version_setting = "SERVICE_VERSION"
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
+        listings = self.profile.workloads.get(LISTINGS)
+        self.grpc_port = listings.grpc if listings else 0
+        if listings and not self.own.grpc_health:  # the general checks ask grpc.health.v1 wherever `grpc` is set
+            by_page = listings.model_copy(update={"grpc": 0, "health_port": listings.health_port or listings.port})
+            self.profile = self.profile.model_copy(update={"workloads": {**self.profile.workloads, LISTINGS: by_page}})
         self.published: dict[Person, Listing] = {}  # the latest of each, as it must be now
         self.made: dict[int, Listing] = {}  # all of them
         self.settings: dict[str, str] = {}  # of the monolith, as far as this scenario has changed them
@@ -115,7 +123,7 @@ class Svetu(Installation):
     def _remove_made(self) -> None:
         """Also what runs have left that were killed."""
         self.remove([(self._sellers[one.id], one) for one in self.made.values() if not one.removed])
-        left = self.stored(MONOLITH, _LEFT, f"{TITLE} %", DESCRIPTION, LONGEST_S)
+        left = self.stored(MONOLITH, _LEFT, f"{TITLE} %", DESCRIPTION, LONGEST_S) if self.own.copier else []
         self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in left])
 
     def publish(self, who: Person, one: Listing) -> Listing:
@@ -126,9 +134,12 @@ class Svetu(Installation):
         return one
 
     def settled_listing(self, who: Person) -> Listing:
-        """A new listing that both sides know, and the search, too. Raises Broken when one of them does not get it."""
+        """A new listing that both sides know, and the search, too. Raises Broken when one of them does not get it.
+
+        Without a copier, only the side of its seller knows it.
+        """
         one = self.publish(who, api.new_listing(who.number))
-        places = [(side, f"{table} WHERE id") for side, table in TABLES.items()]
+        places = [(side, f"{table} WHERE id") for side, table in TABLES.items() if self.own.copier]
         searched = [(LISTINGS, "search_documents WHERE listing_id")] if self.own.search_index else []
         for side, place in [*places, *searched]:
             whence = MONOLITH if side == LISTINGS else LISTINGS
@@ -169,6 +180,16 @@ class Svetu(Installation):
         """What the profile says of the marketplace alone."""
         return Own.model_validate(self.profile.own)
 
+    @property
+    def ready_page(self) -> str:  # type: ignore[override]
+        """See Installation."""
+        return self.profile.entry(self.application).health or "/readyz"
+
+    def reason(self, text: str) -> Reason:
+        """See Installation. The codes of gRPC are the same everywhere."""
+        known = super().reason(text)
+        return known if self.own.error_codes else replace(known, told={})
+
     @cached_property
     def rollout(self) -> Mapping[str, str]:
         """The settings of the roll-out, as the operator has chosen them."""
@@ -179,7 +200,7 @@ class Svetu(Installation):
         before = {**self.rollout, **self.settings}.get(SWITCH) == "true"
         self.settings |= settings
         change(world, MONOLITH, self.settings, what, at_once=self.only_at is not None)
-        if SWITCH in settings and before != (settings[SWITCH] == "true"):
+        if self.own.copier and SWITCH in settings and before != (settings[SWITCH] == "true"):
             change(world, COPIER, {SWITCH: settings[SWITCH]}, what)
 
     @property
@@ -201,8 +222,8 @@ class Svetu(Installation):
         if side == MONOLITH:
             return self.instance(alone, side) if alone else self.door
         service = next(iter(self.profile.entry(side).services))
-        base = f"http://{alone.ip if alone else f'{service}.{self.namespace}'}:{self.profile.entry(side).grpc}"
-        return GrpcService(self.observer, base, api.DESCRIPTIONS, api.SERVICE, self.run)
+        base = f"http://{alone.ip if alone else f'{service}.{self.namespace}'}:{self.grpc_port}"
+        return GrpcService(self.observer, base, api.DESCRIPTIONS, api.SERVICE, self.run, self.own.grpc_package)
 
     def sign_in(self, person: Person, **otherwise: object) -> str:
         """A genuine sign-in, or one that says something else; none for a visitor."""
@@ -238,19 +259,30 @@ class Svetu(Installation):
 
     def stored(self, side: str, statement: str, *params: object) -> list[Row]:
         """Rows of the database of one side."""
+        if side == MONOLITH:
+            demand_open(self.profile, "copier")
         database = self.the(PostgresStore, DATABASES[side])
         return database.sql.ask(database.leader_address, statement, list(params))
 
     def events(self, part: str, event: str) -> list[Mapping[str, Any]]:
         """The lines of one kind that the instances of a part have written into their logs lately."""
+        demand_open(self.profile, "market_telemetry")
         container, pods = self.profile.entry(part).container, self.parts.ready_pods(part)
         logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods]
         lines = [parsed(line) for text in logs for line in text.splitlines() if f'"{event}"' in line]
         return [line for line in lines if line.get("event") == event]
 
-    def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False) -> Sequence[Listing]:
+    def figures(self, pod: Pod) -> Mapping[str, float]:
+        """The metrics of an instance of the monolith."""
+        demand_open(self.profile, "market_telemetry")
+        return figures_of(self, MONOLITH, pod)
+
+    def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False, direct: bool = False) -> list[Listing]:
         """Listings of others, private ones unless those of shops are meant. Raises Unknown when there are none."""
-        rows = self.stored(MONOLITH, _FOR_SALE, of_shops, f"{TITLE} %", with_pictures)
+        side = LISTINGS if direct and not self.own.copier else MONOLITH
+        rows = self.stored(
+            side, _FOR_SALE.format(table=TABLES[side], main=MAIN[side]), of_shops, f"{TITLE} %", with_pictures
+        )
         if not rows:
             raise Unknown("no such listing is for sale")
         return [
@@ -272,8 +304,8 @@ class Svetu(Installation):
         A circuit breaker closes only by requests, so one is made.
         """
         found = []
-        for pod in self.parts.ready_pods(MONOLITH):
-            figures = figures_of(self, MONOLITH, pod)
+        for pod in self.parts.ready_pods(MONOLITH) if self.own.market_telemetry else ():
+            figures = self.figures(pod)
             if not figures.get("marketplace_microservice_connected"):
                 ready = " again although it is ready" if self.parts.ready_pods(LISTINGS) else ""
                 found.append(f"the monolith did not connect to the listings service{ready} ({pod.name})")

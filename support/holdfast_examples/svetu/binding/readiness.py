@@ -14,6 +14,7 @@ from holdfast.scenario import grpc_health
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import rollout
 from holdfast_examples.svetu.binding.api import LISTINGS, SERVICE
 from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, INVITED, SWITCH, market_of
@@ -30,6 +31,8 @@ def _visit(kind: str, what: str, number: int = 1) -> Callable[[World], Sequence[
     def look(world: World) -> Sequence[str]:
         system = market_of(world)
         switched_on = system.rollout.get(SWITCH) == "true"
+        if kind == INVITED:
+            demand_open(system.profile, "side_headers", "market_telemetry")
         if kind == INVITED and not switched_on:
             return system.unserved()
         seen = come(world, system.people(kind, number), what if switched_on else _LIST, at_once=number)
@@ -43,12 +46,13 @@ def _visit(kind: str, what: str, number: int = 1) -> Callable[[World], Sequence[
 
 def _health(world: World) -> Sequence[str]:
     """Of each instance: what Kubernetes says, what it says of itself, and of its service by name."""
-    system, port = world.installation, world.installation.profile.entry(LISTINGS).grpc
+    system = market_of(world)
     pods = [pod for pod in system.parts.pods(LISTINGS) if not pod.leaving]
     said = [f"{pod.name} is not ready" for pod in pods if not pod.ready]
     for pod in pods:
-        ask = partial(grpc_health.trouble, system.observer, f"{pod.ip}:{port}", _ANSWER_S)
-        said.append(ask() or ask(SERVICE))
+        ask = partial(grpc_health.trouble, system.observer, f"{pod.ip}:{system.grpc_port}", _ANSWER_S)
+        name = f"{system.own.grpc_package}.{SERVICE.rpartition('.')[2]}"
+        said.append((ask() or ask(name)) if system.own.grpc_health else system.exchanges[LISTINGS](pod.ip, _ANSWER_S))
     return [text for text in said if text] if pods else ["there is no instance"]
 
 
@@ -57,6 +61,7 @@ def _tables(name: str, world: World) -> Sequence[str]:
 
 
 def _connection(world: World) -> Sequence[str]:
+    demand_open(world.installation.profile, "grpc_health")
     system, entry = world.installation, world.installation.profile.entry(LISTINGS)
     place = f"{next(iter(entry.services))}.{system.namespace}:{entry.grpc}"
     why = grpc_health.trouble(system.observer, place, _ANSWER_S)

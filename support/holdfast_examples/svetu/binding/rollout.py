@@ -16,8 +16,8 @@ from holdfast.report.attach import attach_table
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.world import World
-from holdfast.web.metrics import figures_of
 from holdfast.web.request_logs import read_request_logs
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH
 from holdfast_examples.svetu.binding.market import MIXED, SWITCH, Person, market_of
@@ -90,6 +90,7 @@ def grow(world: World, kind: str, number: int, table: Any) -> Steps:
     if table is None or set(table.headings) != {"switch", "share"}:
         raise Unknown("the sentence needs a table with the columns switch and share")
     system, steps = market_of(world), []
+    demand_open(system.profile, "side_headers", "market_telemetry", "copier")
     for row in table:
         switch, share = row["switch"], row["share"]
         what, system.only_at = f"the switch {switch}, a share of {share} %", 0
@@ -216,7 +217,7 @@ def settings(world: World) -> Settings:
     system = market_of(world)
     share = system.rollout.get(_SHARE, "")
     wanted = (system.rollout.get(SWITCH) == "true", int(share) if share.isdecimal() else 0, len(system.own.invited))
-    told = [figures_of(system, MONOLITH, pod) for pod in system.monoliths]
+    told = [system.figures(pod) for pod in system.monoliths]
     in_force = [{what: one.get(figure, 0) for what, figure in _IN_FORCE.items()} for one in told]
     unread = max((one.get("settings_unread", 0) for one in told), default=0)
     return Settings(dict(zip(_IN_FORCE, map(float, wanted), strict=True)), in_force, unread)

@@ -10,6 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.world import World
 from holdfast.web.metrics import CountedTraffic, ExpectedRise, read_while
 from holdfast.web.request_logs import read_request_logs
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, SIDE
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of
 from holdfast_examples.svetu.binding.visits import Visit, Visits, come
@@ -45,6 +46,7 @@ class Told:
 def come_all(world: World) -> CountedTraffic:
     """People of every kind open a listing each, while the monolith's counters are read."""
     system, seen = market_of(world), dict[str, Visits]()
+    demand_open(system.profile, "side_headers", "market_telemetry")
 
     def work() -> Iterator[None]:
         for kind in _RULES:

@@ -8,6 +8,7 @@ from decimal import Decimal
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, Svetu, market_of
@@ -43,6 +44,7 @@ def publish(system: Svetu) -> Offers:
 
 def wrong(system: Svetu, offers: Offers) -> list[str]:
     """Each search on either side that finds other listings than fit."""
+    demand_open(system.profile, "side_headers", "copier")
     found = []
     for kind, side in ((ORDINARY, MONOLITH), (INVITED, LISTINGS)):
         (who,) = system.people(kind, 1)

@@ -14,6 +14,7 @@ from holdfast.clients import jwt
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing
 from holdfast_examples.svetu.binding.market import DIRECT, INVITED, ORDINARY, TABLES, Person, Svetu, market_of
 from holdfast_examples.svetu.binding.visits import Visits
@@ -37,7 +38,8 @@ def pretend(world: World, what: str) -> Attempt:
     for who in (seller, past):
         if system.ask([(who, who.call(CHANGE, one))])[0].status != 200:  # the only status of a change
             raise Unknown("the suite cannot make a sign-in that the marketplace accepts")
-    strangers = [*system.people(ORDINARY, 1), other, *system.people(DIRECT, 1)]  # who name the owner's number
+    ordinary = system.people(ORDINARY, 1) if system.own.copier else []  # else their side does not have the listing
+    strangers = [*ordinary, other, *system.people(DIRECT, 1)]  # who name the owner's number
     for who in strangers if what == _STRANGER else (seller, past):
         deeds = [CHANGE, REMOVE] if what in (_STRANGER, "no sign-in") else [OPEN, CHANGE, REMOVE]
         way = "by the listings service" if who.direct else "by the monolith"
@@ -62,7 +64,8 @@ def _watch(system: Svetu, one: Listing) -> Any:
 
     def changes() -> Sequence[str]:
         found = []
-        for side, table in TABLES.items():
+        for side in TABLES if system.own.copier else [LISTINGS]:
+            table = TABLES[side]
             rows = system.stored(side, f"SELECT * FROM {table} WHERE id = %s AND NOT is_deleted", one.id)  # noqa: S608
             found += [f"{side}: {text}" for row in rows for text in differences(one.told, row, list(one.told))]
             found += [] if rows else [f"the listing is gone from the {side}"]
@@ -84,6 +87,7 @@ _MISTAKES: Mapping[str, Mapping[str, Any]] = {
 def enter_mistakes(world: World, table: Any) -> Attempt:
     """A seller publishes a listing with each mistake of the table, on either side and past the monolith."""
     system, tried = market_of(world), list[Tried]()
+    demand_open(system.profile, "copier")
     mark = f"With a mistake, by {world.scenario} of {system.run}"
     for name in mistakes_of(table, _MISTAKES):
         for (who,) in (system.people(kind, 1) for kind in (ORDINARY, INVITED, DIRECT)):

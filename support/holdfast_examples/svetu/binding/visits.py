@@ -20,6 +20,7 @@ from holdfast.scenario.refusals import Asked, Reason
 from holdfast.scenario.world import World
 from holdfast.web import request_ids
 from holdfast.web.request_logs import logged_no_request, read_request_logs
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
@@ -117,6 +118,8 @@ class Visits(Asked):
 
     def beside_stored(self, world: World) -> Compared:
         """See Confirmed: in the database of whoever has confirmed it, at once."""
+        if not all(one.who.direct for one in self.visits):
+            demand_open(world.installation.profile, "side_headers")
         expect(self, are_right(), "It was not confirmed")
         system, found = market_of(world), []
         for one in self.visits:
@@ -143,6 +146,7 @@ def come(world: World, people: Sequence[Person], what: str, at_once: int = 1) ->
 
 def again(world: World) -> Visits:
     """Whoever was here last does the same once more, with the same listing."""
+    demand_open(world.installation.profile, "publish_keys")
     system, last = market_of(world), world.things.get(Visits)
     visits = [one for seen in last.visits for one in _send(system, [(seen.who, seen.listing)], seen.deed)]
     return replace(last, answers=[one.answer for one in visits], visits=visits)
@@ -170,10 +174,12 @@ def _meant(system: Svetu, people: Sequence[Person], deed: str, which: str, turn:
     if which == _UNKNOWN:
         return [Listing(_NOBODYS, "", Decimal(1), 0) for _ in people]
     if which == _FOREIGN:  # the suite's own all the same: it may be changed after all
+        demand_open(system.profile, "copier")
         return [system.settled_listing(system.people(ORDINARY, 1)[0])] * len(people)
     own = {who: one for who, one in system.published.items() if not (one.removed or which or deed == SEARCH)}
     if deed in READS:
-        others = system.for_sale(with_pictures=which == _PICTURED, of_shops=which == _OF_SHOP)
+        direct = all(who.direct for who in people)
+        others = system.for_sale(with_pictures=which == _PICTURED, of_shops=which == _OF_SHOP, direct=direct)
         return [own.get(who) or others[(number + turn) % len(others)] for number, who in enumerate(people)]
     return [own.pop(who) if who in own else system.settled_listing(who) for who in people]  # who comes twice needs two
 
@@ -204,6 +210,7 @@ def _by_others(seen: Visits, side: str) -> list[str]:
 def demand_side(world: World, side: str) -> None:
     """Raises Broken unless this side has answered everybody: by the answers, and by the log of the listings service."""
     system, seen = world.installation, world.things.get(Visits)
+    demand_open(system.profile, "side_headers", "market_telemetry")
     if side == MONOLITH:
         reason = "Requests reached the listings service although the roll-out does not allow it"
         look = partial(read_request_logs, system, seen, [LISTINGS])
@@ -215,6 +222,7 @@ def demand_side(world: World, side: str) -> None:
 
 def demand_asked_once(world: World) -> None:
     """Raises Broken unless the listings service has given each answer, whatever it says, and was asked once for it."""
+    demand_open(world.installation.profile, "side_headers", "market_telemetry")
     system, seen = market_of(world), world.things.get(Visits)
     itself: ComplaintMatcher[Visits] = without_complaints("its own answers", lambda seen: _by_others(seen, LISTINGS))
     expect(seen, itself, "Refused requests were taken for failures of the listings service")
@@ -224,6 +232,12 @@ def demand_asked_once(world: World) -> None:
         return sorted({calls[one] for one in seen.ids})
 
     world.eventually(look, equal_to([1]), _WRITTEN_S, "The listings service was not called once for each request")
+
+
+def demand_from_index(world: World) -> None:
+    """Raises Broken unless the index has answered each of the latest searches."""
+    demand_open(world.installation.profile, "search_index")
+    expect(world.things.get(Visits), come_from_index(), "The search does without its index")
 
 
 def come_from_index() -> ComplaintMatcher[Visits]:

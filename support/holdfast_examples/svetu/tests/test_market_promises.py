@@ -28,9 +28,12 @@ from holdfast_examples.svetu.binding import (
 )
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
 from holdfast_examples.svetu.binding.market import Person, Svetu
+from holdfast_examples.svetu.binding.settings import Own
 from holdfast_examples.svetu.binding.visits import Visit, Visits
 from support.tests.controls.control import fake
 
+EXAMPLE = load_profile("svetu")
+OWN = Own.model_validate(EXAMPLE.own)
 LAMP = Listing(5, "Lamp 5", Decimal("45.50"), 7, "Bright")
 PAGE = {"id": 5, "title": "Lamp 5", "price": "45.50", "description": "Bright", "user_id": 7}
 PICTURES = [{"url": "a", "is_main": True}, {"url": "b", "is_main": False}]
@@ -341,14 +344,14 @@ def test_a_side_without_its_database_is_asked_at_its_own_address(
         ready_pods=lambda _: databases, pods=lambda _: [fake(ip="old", leaving=True), fake(ip="ip", leaving=False)]
     )
     ways = {"door": "Service", "instance": lambda pod, _: pod.ip, "observer": None, "run": "r", "namespace": "svetu"}
-    market: Any = fake(parts=parts, profile=load_profile("svetu"), **ways)
+    market: Any = fake(parts=parts, grpc_port=50051, own=OWN, profile=EXAMPLE, **ways)
     assert str(Svetu.way_to(market, MONOLITH)) == monolith
     assert vars(Svetu.way_to(market, LISTINGS))["_base"].startswith(f"http://{listings}:50051/")
 
 
 def test_what_a_killed_run_has_left_is_removed_by_its_seller() -> None:
     removed: list[Any] = []
-    market: Any = fake(made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
+    market: Any = fake(own=OWN, made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
     Svetu._remove_made(market)
     assert [(who.number, one.id) for who, one in removed] == [(1, 9)]
 
@@ -357,6 +360,6 @@ def test_where_nobody_came_nobody_knows(monkeypatch: pytest.MonkeyPatch) -> None
     for module in (consistency, signed_in):
         monkeypatch.setattr(module, "market_of", lambda _: fake(made={}))
     with pytest.raises(Unknown, match="nobody has published"):
-        consistency.demand_nothing_copied(fake(), 1)
+        consistency.demand_nothing_copied(fake(installation=fake(profile=EXAMPLE)), 1)
     with pytest.raises(Unknown, match="nobody came"):
         signed_in.demand_passed_on(fake(things=fake(get=lambda _: Visits("Nobody", []))))

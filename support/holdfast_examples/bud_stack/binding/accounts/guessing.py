@@ -9,7 +9,7 @@ from functools import partial
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.refusals import Tried
+from holdfast.scenario.refusals import Reason, Tried
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import not_accepted
@@ -39,6 +39,7 @@ class Flood:
     answers: Sequence[Answer]
     rate: Rate
     forged: bool = False  # each names another sender; the true one may have used up attempts before
+    refusal: Reason = TOO_MANY
 
 
 def _flood(limit: str, trying: Trying, system: BudStack) -> None:
@@ -51,7 +52,7 @@ def _flood(limit: str, trying: Trying, system: BudStack) -> None:
         sessions.await_own_time(system, ended + max(int(one.headers.get("retry-after", 0)) for one in answers))
         return not_accepted([system.ask(trying(system, address))])
 
-    system.world.things.put(Flood(answers, rate))
+    system.world.things.put(Flood(answers, rate, refusal=system.reason(TOO_MANY.text)))
     checks.allow(system.world, checks.OTHERS, lambda: not_accepted([beside]))
     checks.allow(system.world, checks.LATER, later)
 
@@ -60,14 +61,14 @@ def _forge(system: BudStack) -> None:
     rate = system.own.protection.login
     calls = [system.logging_in(system.customer) for _ in range(rate.attempts + 1)]
     forged = [replace(call, headers={**call.headers, "X-Entrance-Token": ""}) for call in calls]
-    system.world.things.put(Flood(system.ask_all(forged), rate, forged=True))
+    system.world.things.put(Flood(system.ask_all(forged), rate, forged=True, refusal=system.reason(TOO_MANY.text)))
 
 
 def is_slowed_down() -> ComplaintMatcher[Flood]:
     """Matches when the agreed number has passed, and the next was told when to come back."""
 
     def complaints(flood: Flood) -> list[str]:
-        refused, rate = [one for one in flood.answers if TOO_MANY.fits(one)], flood.rate
+        refused, rate = [one for one in flood.answers if flood.refusal.fits(one)], flood.rate
         passed = [one for one in flood.answers if one not in refused]
         if not refused and max(one.seconds for one in passed) >= rate.seconds:
             raise Unknown("the attempts took longer than the time in which they are counted")

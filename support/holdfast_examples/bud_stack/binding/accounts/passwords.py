@@ -18,6 +18,7 @@ from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted, nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import BudStack, Person, new_password, platform_of
 from holdfast_examples.bud_stack.binding.work import messages
+from holdfast_examples.common.binding.doors import demand_open
 
 _MAILS = 5  # that one account gets until its password was changed
 
@@ -123,6 +124,7 @@ _MISTAKES: Mapping[str, tuple[Callable[[BudStack, Person], Call], str]] = {
 
 def with_mistakes(world: World, table: Any) -> Attempt:
     """Another customer for each of the table; each tries at once, so that no code ends by its age meanwhile."""
+    demand_open(world.installation.profile, "refusal_codes")
     system, tried, changed = platform_of(world), [], list[str]()
     for name in mistakes_of(table, _MISTAKES):
         make, named = _MISTAKES[name]

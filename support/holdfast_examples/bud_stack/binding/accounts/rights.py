@@ -24,6 +24,7 @@ from holdfast_examples.bud_stack.binding.platform import (
 )
 from holdfast_examples.bud_stack.binding.questions import asking, usage
 from holdfast_examples.bud_stack.binding.work import forms, messages, orders, progress
+from holdfast_examples.common.binding.doors import demand_open
 
 PRIED = "a stranger could read or change what belongs to another customer"
 RISEN = "a customer became an administrator by asking for it"
@@ -152,6 +153,7 @@ def _internal() -> Mapping[str, Sequence[tuple[str, object, int]]]:
 
 
 def _without_credential(system: BudStack, part: str, calls: Sequence[Call]) -> list[Tried]:
+    demand_open(system.profile, "internal_routes")
     session = system.by(system.customer, "GET /").headers["Authorization"]
     shown = {
         "no credential": {},

@@ -107,7 +107,7 @@ _FALSE: Mapping[str, Callable[[BudStack, str], str]] = {
 def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str], list[Call]]) -> Attempt:
     system = platform_of(world)
     genuine, tried = system.log_in(system.customer)[kind], list[Tried]()
-    changes = stored.watch(system)
+    changes = stored.watch_accounts(system)
     for name in mistakes_of(reworded(table, _FORMERLY), _FALSE):
         false = _FALSE[name](system, genuine)
         tried += [Tried(name, one, f"{NOT_ISSUED}: {name}") for one in system.ask_all(calls(system, false), 1)]
@@ -140,7 +140,7 @@ def _renew_at_once(system: BudStack) -> None:
             system.ask_all([bearing(new["access_token"], PROFILE), renewing(system, new["refresh_token"])])
         )
 
-    system.world.things.put(Race(answers, NO_SESSION, "a one-time code worked twice", afterwards))
+    system.world.things.put(Race(answers, system.reason(NO_SESSION.text), "a one-time code worked twice", afterwards))
 
 
 def withdraw(system: BudStack, ending: Callable[[Session], Call]) -> None:
@@ -198,7 +198,8 @@ def _lasts(
             raise Unknown(f"nobody could ask in time whether {what} still works")
         yield f"{what} had ended {slack:g} s before its time: {wrong[0]}"
     await_own_time(system, begun.after + seconds + slack)
-    yield from Tried(what, ask(), f"{NOT_ISSUED}: {what}, {slack:g} s after its time").complaints(NO_SESSION)
+    late = Tried(what, ask(), f"{NOT_ISSUED}: {what}, {slack:g} s after its time")
+    yield from late.complaints(system.reason(NO_SESSION.text))
 
 
 def wrong_times(system: BudStack, begun: Begun, slack: float) -> list[str]:

@@ -80,7 +80,7 @@ def sign_up(system: BudStack) -> None:
 
 
 def _again(system: BudStack) -> None:
-    first, changes = system.customer, stored.watch(system)
+    first, changes = system.customer, stored.watch_accounts(system)
     forms = [replace(first, email=email, password=new_password()).form for email in (first.email, first.email.upper())]
     answers = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms], 1)
     attempted(system.world, "A second sign-up", [Tried("the same address", one) for one in answers], changes)
@@ -89,7 +89,7 @@ def _again(system: BudStack) -> None:
 def _at_once(system: BudStack) -> None:
     who = system.visitor()
     answers = system.ask_all([system.from_anywhere(SIGN_UP, who.form) for _ in range(_AT_ONCE)])
-    system.world.things.put(Race(answers, reasons.TAKEN, SAME_NAME))
+    system.world.things.put(Race(answers, system.reason(reasons.TAKEN.text), SAME_NAME))
     confirmed(system, who)
 
 
@@ -108,7 +108,7 @@ def with_mistakes(world: World, table: Any) -> Attempt:
         form = system.visitor().form | {wrong: value and value.format(system.unique())}
         forms[name] = {field: told for field, told in form.items() if told is not None}
     watched, answers = (
-        stored.watch(system),
+        stored.watch_accounts(system),
         system.ask_all([system.from_anywhere(SIGN_UP, one) for one in forms.values()], 1),
     )
 
@@ -131,7 +131,7 @@ def shut_out(system: BudStack, account: Account) -> list[str]:
     """Unless a log-in opens the right profile and a first project."""
     answer = system.ask(system.logging_in(account.who))
     if wrong := not_accepted([answer]):
-        unknown = not system.rows(_STORED, account.who.email)
+        unknown = system.own.platform_tables and not system.rows(_STORED, account.who.email)
         return ["success was announced although nothing was stored yet", *wrong] if unknown else wrong
     pages = system.ask_all(
         [bearing(answer.told("token.access_token"), one) for one in ("GET /users/me", "GET /projects/")]

@@ -26,6 +26,7 @@ from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.questions.asking import question
 from holdfast_examples.bud_stack.binding.work import orders
 from holdfast_examples.bud_stack.binding.work.forms import MODEL, Work
+from holdfast_examples.common.binding.doors import demand_open
 
 _SIDE_DOOR = "POST /inference"
 _LARGEST = 2**20  # bytes of a question
@@ -92,6 +93,7 @@ _MISTAKES: Mapping[str, tuple[Callable[[Work], Call], str]] = {
 
 def with_mistakes(world: World, table: Any) -> Attempt:
     """Each of the table, and a good one right after it."""
+    demand_open(world.installation.profile, "refusal_codes")
     system, tried = platform_of(world), []
     model, changes = orders.the_model(system), stored.watch(system)
     for name in mistakes_of(table, _MISTAKES):

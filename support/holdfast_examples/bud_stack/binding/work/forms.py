@@ -13,6 +13,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.http import Answer, Call
 from holdfast_examples.bud_stack.binding.platform import BudStack, Person
 from holdfast_examples.bud_stack.binding.work.targets import Target
+from holdfast_examples.common.binding.doors import demand_open
 
 CLOUD, CLUSTER, MODEL, REMOVAL = "cloud_model_onboarding", "cluster_onboarding", "model_deployment", "endpoint_deletion"
 CANCELLING = {CLUSTER: "POST /clusters/cancel-onboarding", MODEL: "POST /models/cancel-deployment"}
@@ -124,6 +125,7 @@ def step(work: Work, number: int, **fields: Any) -> dict[str, Any]:
 
 def begin_cluster(system: BudStack) -> Work:
     """Only the first step, which names it."""
+    demand_open(system.profile, "platform_tables")
     work = Work(CLUSTER, system.unique())
     naming = cluster_step(system, system.operator, first_step(CLUSTER, cluster_type="ON_PREM", name=work.name))
     work.id = system.surely(naming).told("workflow_id")
@@ -147,6 +149,7 @@ def for_cluster(system: BudStack, target: Target, file: str = "") -> Work:
 
 def for_cloud_model(system: BudStack, maker: str = "ref", name: str = "") -> Work:
     """Of the only maker who is known, unless another one is named."""
+    demand_open(system.profile, "platform_tables", "example_models")
     work, operator = Work(CLOUD, name or system.unique()), system.operator
     work.id = system.do(operator, ADDING, first_step(CLOUD, provider_type="cloud_model")).told("workflow_id")
     provider = next(system.listed(operator, "/models/providers?", "providers"))
@@ -160,6 +163,7 @@ def for_cloud_model(system: BudStack, maker: str = "ref", name: str = "") -> Wor
 
 def model_id(system: BudStack, uri: str) -> str:
     """Of a model of the catalogue. Raises Broken when it is not there."""
+    demand_open(system.profile, "platform_tables", "example_models")
 
     def look(_: Deadline) -> list[Any]:
         return list(system.listed(system.operator, f"/models/?table_source=model&name={uri}&", "models"))

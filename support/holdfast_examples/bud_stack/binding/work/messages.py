@@ -16,6 +16,7 @@ from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
 from holdfast_examples.bud_stack.binding.work import progress, troubles
 from holdfast_examples.bud_stack.binding.work.forms import Work
+from holdfast_examples.common.binding.doors import demand_open
 
 PROGRESS, USAGE, MAILS, SET_ASIDE = "budAppMessages", "budMetricsInferences", "budNotifyMessages", "poisonMessages"
 _LATEST = "500"  # entries of a stream: some minutes of everybody's work
@@ -25,11 +26,13 @@ _ARRIVED = "SELECT event_id, event, status FROM workflow_event WHERE workflow_id
 
 def latest(system: BudStack, topic: str) -> list[str]:
     """The messages of a topic, the newest first."""
+    demand_open(system.profile, "redis_streams")
     entries = system.in_cache(["XREVRANGE", topic, "+", "-", "COUNT", _LATEST])[0]
     return [dict(zip(fields[::2], fields[1::2], strict=True)).get("data", "") for _, fields in entries]
 
 
 def _send(system: BudStack, texts: Iterable[str]) -> None:
+    demand_open(system.profile, "redis_streams")
     system.in_cache(*(["XADD", PROGRESS, "*", "data", text] for text in texts))
 
 

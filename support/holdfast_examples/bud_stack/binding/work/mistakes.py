@@ -16,6 +16,7 @@ from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_
 from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress, targets, troubles
 from holdfast_examples.bud_stack.binding.work.forms import Work
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded
 
 ACCEPTED = "invalid input was accepted"
@@ -101,6 +102,7 @@ def _try(system: BudStack, work: Work, known: Mapping[str, Mistake], table: Any,
 
 def in_model_form(world: World, table: Any) -> Attempt:
     """Each mistake of the table, in the same form."""
+    demand_open(world.installation.profile, "refusal_codes")
     system = platform_of(world)
     work = forms.begin_model(system, system.customer)
     return _try(system, work, _OF_MODELS, table, forms.wishing(system, work))

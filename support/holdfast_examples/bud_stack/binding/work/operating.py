@@ -99,7 +99,7 @@ def _race(fill: Callable[[BudStack, str], Work], system: BudStack) -> None:
     name = system.unique()
     answers = forms.press(system, both := [fill(system, name), fill(system, name)])
     system.current = [work for work in both if work.pressed[0].status == 200]
-    system.world.things.put(Race(answers, reasons.TAKEN, SAME_NAME))
+    system.world.things.put(Race(answers, system.reason(reasons.TAKEN.text), SAME_NAME))
 
 
 def _named_model(system: BudStack, name: str) -> Work:

@@ -17,6 +17,7 @@ from holdfast.quota.usage import quantity
 from holdfast.scenario.workloads import Pod, read_pod
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.common.binding.doors import demand_open
 
 MARK, MODEL = "bud-cluster-config", "bud.dev/endpoint"  # the ConfigMap of the platform, and the label with a name
 OBJECTS = ("deployments", "services", "configmaps")  # of a deployed model
@@ -108,6 +109,7 @@ def make(system: BudStack, pods: int = USUAL_PODS, price: float = 1.0, verbs: Se
 
     Raises Unknown where the profile does not allow it.
     """
+    demand_open(system.profile, "clusters", "platform_tables")
     if not system.own.clusters:
         raise Unknown("the profile allows no `clusters`; write @needs.own.clusters above the scenario")
     cluster, undo = system.cluster, list[Callable[[], None]]()

@@ -18,6 +18,7 @@ from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVI
 from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress
 from holdfast_examples.bud_stack.binding.work.forms import CLOUD, Work
+from holdfast_examples.common.binding.doors import demand_open
 
 _UNANSWERED = {502: "model_error", 504: "model_timeout"}  # how the gateway says that a model has not answered
 
@@ -116,6 +117,7 @@ def demand_shown(world: World, complaints: Callable[[BudStack], list[str]], limi
 
 def still_down(system: BudStack, killed: str) -> list[str]:
     """Why the model has not answered from another instance. Raises Broken when a customer is not told clearly."""
+    demand_open(system.profile, "refusal_codes")
     deployed = orders.the_model(system)
     lives = any(one["metadata"]["name"] == killed for one in deployed.target.listed("pods", deployed.name))
     (answer,) = system.service(GATEWAY).send_all([asking.question(deployed, "Are you back?")], within=ANSWER_S)

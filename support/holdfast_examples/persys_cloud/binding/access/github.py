@@ -20,6 +20,7 @@ from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.refusals import Attempt, mistakes_of
 from holdfast.scenario.world import World
 from holdfast.web.secrets_in_logs import all_secrets
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
@@ -58,6 +59,7 @@ class SignedIn(Requests):
 
 def _to_github(cloud: PersysCloud, number: str = "") -> tuple[dict[str, str], list[Answer]]:
     """A person follows the link and agrees; the code and state with which GitHub sends the person back."""
+    demand_open(cloud.profile, "github_standin")
     numbered = {"X-Request-ID": number or request_id(cloud.run)}
     link = cloud.ask(cloud.plain(GATEWAY).to("GET", "/auth/login", headers=numbered))
     expect(link, answered(200), "Nobody gets a link to sign in with GitHub")

@@ -19,6 +19,7 @@ from holdfast.scenario.incident import wait_until
 from holdfast.scenario.refusals import Attempt, mistakes_of
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, TurnedDown, attempt
@@ -67,6 +68,7 @@ class Message:
 
 
 def _key(cloud: PersysCloud) -> bytes:
+    demand_open(cloud.profile, "signed_messages")
     return base64.b64decode(cloud.secret(cloud.own.agent_secret))
 
 
@@ -242,6 +244,7 @@ def started_at(cloud: PersysCloud, server: str) -> float:
 
 def order_on_a_stand_in(world: World) -> None:
     """A server of the suite's own registers, and gets an order that fits nowhere else."""
+    demand_open(world.installation.profile, "signed_messages")
     cloud, decoy = cloud_of(world), decoys.listen(world, {"result": [], "tasks": []})
     cloud.server = _register(cloud, (decoy.address, decoy.port))
     ordering.place(world, [Order(kinds.plain(cloud, labels=kinds.only_on(cloud.server), resources=_TINY))])

@@ -73,7 +73,8 @@ def attempt(
 ) -> Attempt:
     """Sends what must be refused, then what must not. `names`: the workloads and servers that the former are about."""
     cloud = cloud_of(world)
-    stored, counted = _stored(cloud, names), _counted(cloud, refuser.part) if refuser else {}
+    stored = _stored(cloud, names)
+    counted = _counted(cloud, refuser.part) if refuser and cloud.own.cloud_telemetry else {}
     at_once = 1 if in_turn else 0
     answers, accepted = (cloud.ask_all(some() if callable(some) else some, at_once) for some in (requests, beside))
     count_from_now(world)

@@ -12,6 +12,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.fault_injection import after_a_loss
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import GONE_ASTRAY, PersysCloud, cloud_of
@@ -85,6 +86,7 @@ class Listed:
 
 def look_at_list(world: World) -> Listed:
     """DNS first: what is looked at later may only have become truer."""
+    demand_open(world.installation.profile, "status_pages")
     cloud, out = cloud_of(world), world.things.find(Out)
     listed, port = named(cloud), urlsplit(cloud.schedulers.base).port
     pods = [pod for pod in cloud.parts.pods(SCHEDULER) if not pod.leaving and Out(pod.name) != out]
@@ -143,6 +145,7 @@ class InUse:
 
 def look_at_gateways(world: World, source: str, order: Mapping[str, object]) -> InUse:
     """Each gateway is asked how it is, and sent this order."""
+    demand_open(world.installation.profile, "status_pages")
     cloud = cloud_of(world)
     pods, pages = cloud.parts.ready_pods(GATEWAY), cloud.status_pages(GATEWAY)
     answers = cloud.ask_all([cloud.secure(GATEWAY, pod.ip).to("POST", ORDER, order) for pod in pods])

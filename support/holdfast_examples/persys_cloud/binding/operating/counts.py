@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.world import World
 from holdfast.web.metrics import Reading, labels_of, read_series
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
@@ -50,6 +51,7 @@ class Figures:
 
 def read(cloud: PersysCloud, parts: Sequence[str]) -> Figures:
     """Of every ready instance. Raises Unknown when one does not tell them."""
+    demand_open(cloud.profile, "cloud_telemetry")
     pods = [(part, pod) for part in parts for pod in cloud.parts.ready_pods(part)]
     ways = [
         Way(f"http://{pod.ip}:{cloud.own.dns_figures_port}") if part == DNS else cloud.plain(part, pod)

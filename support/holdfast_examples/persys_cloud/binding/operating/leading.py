@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.announced import Out
@@ -35,6 +36,7 @@ class Leaders:
 
 
 def _read(cloud: PersysCloud, pods: Sequence[Pod], looks: int) -> list[Leaders]:
+    demand_open(cloud.profile, "leader")
     one = [cloud.plain(DATABASE).to("POST", "/v3/kv/range", beginning_with(LEADER))]
     one += [cloud.plain(SCHEDULER, pod).to("GET", "/health") for pod in pods]
     answers, found = cloud.ask_all(one * looks, len(one)), []

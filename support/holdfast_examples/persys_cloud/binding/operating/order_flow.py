@@ -11,6 +11,7 @@ from holdfast.clients.answers import answered
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.plan import HttpProbe, ProbePlan, Sign, WriteProbe
 from holdfast.scenario.traffic import LONGEST_S, Traffic
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
 
@@ -51,6 +52,7 @@ def _body(cloud: PersysCloud, name: str) -> dict[str, str]:
 
 def _first(cloud: PersysCloud) -> dict[str, str]:
     """An order that was accepted. Raises Broken, with the cause, where none is."""
+    demand_open(cloud.profile, "answer_fields")
     answer = cloud.ask(cloud.gateway.to("POST", ORDER, body := _body(cloud, cloud.new_id())))
     reason = "Nothing was broken on purpose, but an order is not accepted"
     Check("a scheduler that is there", reason).now(() if answer.status == 200 else cloud.astray())
@@ -81,6 +83,7 @@ def _order(cloud: PersysCloud) -> Traffic:
 
 
 def _use(cloud: PersysCloud) -> Traffic:
+    demand_open(cloud.profile, "workload_routes")
     body, way = _first(cloud), cloud.gateway
     page, shown = [f"{way.base}/workloads/{body['id']}"], {"id": body["id"]}
     probes = [

@@ -14,6 +14,7 @@ from holdfast.scenario.inspection_results import Agreement, Answers
 from holdfast.scenario.workloads import Pod, are_complete
 from holdfast.scenario.world import World
 from holdfast.workloads import readiness
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.operating import announced, counts
@@ -67,7 +68,10 @@ def look_up(world: World) -> AtWork:
     begun, named = SYSTEM_CLOCK.now(), list[str]()
     with contextlib.suppress(announced.Silent):
         named += announced.named(cloud)
-    took, figures = SYSTEM_CLOCK.now() - begun, counts.read(cloud, PROGRAMS)
+    took = SYSTEM_CLOCK.now() - begun
+    if not cloud.own.cloud_telemetry:  # only the example has defects to switch on
+        return AtWork(answers, took, named, [])
+    figures = counts.read(cloud, PROGRAMS)
     return AtWork(
         answers,
         took,
@@ -111,6 +115,7 @@ UNABLE: Mapping[str, tuple[str, str]] = {
 
 def look(world: World, part: str) -> Readiness:
     """A new scheduler, or the agent of this server. Raises Unknown while it has no address."""
+    demand_open(world.installation.profile, "status_pages")
     cloud = cloud_of(world)
     pods = {pod.name: pod for one in PROGRAMS for pod in cloud.parts.pods(one) if not pod.leaving}
     unable = (

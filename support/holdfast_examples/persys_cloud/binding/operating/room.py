@@ -10,6 +10,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer
 from holdfast.scenario.refusals import Attempt, Tried
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
@@ -123,6 +124,7 @@ class Rush:
 
 def order_large_ones(world: World) -> Attempt:
     """All at the same moment, in turn at each scheduler. Raises Unknown where the servers have not the same room."""
+    demand_open(world.installation.profile, "reserved_capacity")
     cloud = cloud_of(world)
     servers, schedulers = _active(cloud), [cloud.secure(SCHEDULER, pod.ip) for pod in cloud.parts.ready_pods(SCHEDULER)]
     free = [

@@ -11,6 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import started_at
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
@@ -87,6 +88,7 @@ def _told(cloud: PersysCloud, name: str, address: str) -> Record:
 
 def look_up(world: World) -> Servers:
     """All that are ready."""
+    demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     told = {pod.name: _told(cloud, pod.name, pod.ip) for pod in cloud.parts.ready_pods(AGENT)}
     found = {name: "".join(announced.ask(cloud, name, dns.ADDRESS).addresses.values()) for name in told}

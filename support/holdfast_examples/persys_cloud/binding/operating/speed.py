@@ -150,6 +150,8 @@ def _every_page(world: World, cloud: PersysCloud) -> Mapping[str, tuple[Request,
         signed_in = {"Authorization": f"Bearer {github.sign_in(cloud).token}"}
         pages["sign-in"] = cloud.plain(GATEWAY).to("GET", "/auth/login")
         pages["repositories"] = way.to("GET", github.REPOSITORIES, headers=signed_in)
+    if not cloud.own.workload_routes:
+        return {name: (one, 200) for name, one in pages.items() if name != "workload"}
     return {name: (one, 200) for name, one in pages.items()} | {"removal": (way.to("DELETE", f"{own}-x"), 404)}
 
 

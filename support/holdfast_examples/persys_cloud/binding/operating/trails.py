@@ -10,6 +10,7 @@ from holdfast.clients.http import trace_id
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast.web.logs import LogFormat, LoggedDay, LoggedRequest
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access import certificates, github, signatures
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, moment_of
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
@@ -42,6 +43,7 @@ _IN_ORDER = Check("each step after the one before, and no error", "The logs do n
 
 def order_three_ways(world: World) -> LoggedDay:
     """One order is accepted, one is refused, and one is lost on its server and repaired."""
+    demand_open(world.installation.profile, "cloud_telemetry")
     cloud = cloud_of(world)
     accepted, repaired = kinds.web_server(cloud), kinds.web_server(cloud)
     ordering.have(world, [repaired, accepted])
@@ -95,6 +97,7 @@ def demand_in_order(world: World, limit: float) -> None:
 
 def ask_with_unusable_number(world: World) -> Asked:
     """For the list of workloads."""
+    demand_open(world.installation.profile, "cloud_telemetry")
     cloud = cloud_of(world)
     numbers = dict.fromkeys(("X-Request-ID", "X-Correlation-ID"), _UNUSABLE)
     return Asked(

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
@@ -51,6 +52,7 @@ def _search(cloud: PersysCloud) -> str:
 
 def send(world: World) -> None:
     """Every form in every text, and the job beside them; returns when each that was accepted has been tried."""
+    demand_open(world.installation.profile, "server_files", "repositories", "output")
     cloud = cloud_of(world)
     touch, call = f"touch${{IFS}}{_file(cloud)}", f"curl${{IFS}}{cloud.own.github}/canary/{cloud.prefix}"
     forms = [f";{touch};", f"$({touch})", f"`{touch}`", f"\n{touch}\n", f"--upload-pack={touch}", f";{call};"]

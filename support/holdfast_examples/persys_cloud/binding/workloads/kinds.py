@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, Order, PersysCloud
 
 Kind = Callable[[PersysCloud], Order]
@@ -71,6 +72,7 @@ def compose_folder(cloud: PersysCloud) -> Order:
 
 def repository(cloud: PersysCloud, branch: str = "main", seconds: int = 0) -> Order:
     """The service of a branch; cloning takes so many seconds. A branch that is not there fails."""
+    demand_open(cloud.profile, "repositories")
     port, body = cloud.new_port(), plain(cloud, type=REPOSITORY, image=None, branch=branch)
     way = f"slow-{seconds * 1000}-{body['id']}"  # milliseconds
     body |= {"gitRepo": f"{cloud.own.github}/git/{way}/test/repo.git", "envVars": {"WEB_PORT": str(port)}}

@@ -14,6 +14,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.refusals import Attempt
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Order, PersysCloud, cloud_of
@@ -50,6 +51,7 @@ def send(
     cloud: PersysCloud, orders: Sequence[Order], requests: Sequence[Request] = (), at_once: int = 0
 ) -> list[Order]:
     """Sends orders, through the gateway unless a request is given for each; those that were accepted."""
+    demand_open(cloud.profile, "answer_fields")
     asked = requests or [cloud.gateway.to("POST", ORDER, one.body) for one in orders]
     for order, answer in zip(orders, cloud.ask_all(asked, at_once), strict=True):
         order.answers.append(answer)
@@ -172,6 +174,7 @@ def _unknown_workload(world: World) -> Attempt:
     cloud = cloud_of(world)
     names = [cloud.new_id(), *(one.id for one in cloud.orders if one.goal == GONE)]
     deeds = [("GET", "", None), ("DELETE", "", None), ("PUT", "/desired-state", {"desiredState": RUNNING})]
+    deeds = deeds if cloud.own.stop_and_start else deeds[:-1]
     requests = [cloud.gateway.to(how, f"/workloads/{name}{page}", body) for name in names for how, page, body in deeds]
     return attempt(world, "A request for a workload that is not there", requests, names)
 

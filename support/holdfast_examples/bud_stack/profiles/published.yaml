@@ -1,0 +1,35 @@
+# A platform that has only what its team has published: copy this file and put in your names.
+# What runs and what is skipped: support/docs/real-deployments.md. Open each door that your platform has.
+promises: [bud-stack]
+cluster: {namespace: bud-e2e}
+workloads:   # add `health`, the path of the readiness probe, where there is one
+  application: {deployment: budapp, container: service, service: budapp, port: 9082}
+  gateway: {deployment: budgateway, service: budgateway, port: 3000, health: /health}
+  cluster service: {deployment: budcluster, container: service, service: budcluster, port: 3003}
+postgres:
+  database:
+    statefulset: postgresql
+    service: postgresql
+    account: {secret: bud-postgres/READER_PASSWORD, user: acceptance_reader, database: budapp}
+web:
+  platform: {url: "http://budapp:9082", workloads: [application]}
+own:
+  operator: {user: operator@example.com, secret: bud-admin/PASSWORD}
+  # The example believes X-Forwarded-For only beside this token; the published platform always does.
+  # entrance_token: bud-entrance/TOKEN
+  sessions: {access: 60, session: 180, remembered: 1800}   # as your Keycloak has them
+  protection:                                              # as your platform has them
+    login: {attempts: 10, seconds: 10}
+    sign_up: {attempts: 3, seconds: 20}
+    renewal: {attempts: 20, seconds: 10}
+    lock: {attempts: 5, seconds: 8}
+    code_s: 30
+  dapr:                                                    # as your chart has them
+    workloads: [application, cluster service]
+    components: {messages: pubsub.redis, state: state.redis}
+    topics: [budAppMessages]
+  platform_tables: false
+  example_models: false
+  redis_streams: false
+  internal_routes: false
+  refusal_codes: false

@@ -1,0 +1,26 @@
+# A cloud that has only what its team has published: copy this file and put in your names.
+# What runs and what is skipped: support/docs/real-deployments.md. Open each door that your cloud has.
+promises: [persys-cloud]
+cluster: {namespace: persys-cloud}
+workloads:
+  gateway: {deployment: api-gateway, service: api-gateway, port: 8585, health: /metrics}
+  scheduler: {deployment: prow-scheduler, service: prow-scheduler, port: 8084, health: /metrics}
+  agent: {statefulset: persys-agent, container: service, service: persys-agent, port: 8080, health: /metrics}
+  database: {statefulset: etcd, service: etcd, port: 2379, health: /health}
+  DNS server: {deployment: coredns, service: coredns, port: 8181, health: /ready}
+web:
+  cloud: {url: "https://api-gateway:8551", page: /workloads, workloads: [gateway]}
+own:   # the doors that this file does not name are shut by default
+  scheduler: https://prow-scheduler:8085
+  authority: persys-ca/ca.crt
+  customer_certificate: customer-tls
+  operator_certificate: operator-tls
+  expired_certificate: expired-tls
+  server_certificate: server-only-tls
+  example_servers: false
+  answer_fields: false
+  workload_routes: false
+  status_pages: false
+  leader: false
+  repositories: false
+  cloud_telemetry: false

@@ -1,0 +1,35 @@
+# A marketplace that has only what its team has published: copy this file and put in your names.
+# What runs and what is skipped: support/docs/real-deployments.md. Open each door that your marketplace has.
+promises: [svetu]
+cluster: {namespace: svetu}
+workloads:
+  monolith: {deployment: monolith, replicas: {at_least: 1}, service: monolith, port: 3000, health: /health}
+  listings service:
+    {deployment: listings, replicas: {at_least: 1}, service: "listings:50051", port: 8086, health: /health, grpc: 50051}
+postgres:
+  monolith database:   # list its `tables`, too, such as c2c_listings
+    statefulset: svetu-postgres
+    service: svetu-postgres
+    account: {secret: svetu-postgres-credentials/auditor-password, user: auditor, database: svetubd}
+  listings database:
+    statefulset: listings-postgres
+    service: "listings-postgres:5433"
+    account: {secret: listings-postgres-credentials/auditor-password, user: auditor, database: listings}
+    tables: {listings: "", listing_images: listings, listing_attributes: listings, indexing_queue: ""}
+web:
+  marketplace:
+    url: http://monolith:3000
+    page: /api/v1/marketplace/listings/1?source_type=c2c
+    workloads: [monolith]
+own:
+  signing_key: svetu-jwt-signing/private.pem   # the suite makes the sign-ins of its customers with it
+  rollout: svetu-rollout                       # the ConfigMap with the settings of the roll-out
+  invited: [1, 2, 3]                           # customers who use the listings service before everyone else
+  grpc_package: listings.v1                    # listingssvc.v1 in later versions
+  search_index: false
+  copier: false
+  side_headers: false
+  publish_keys: false
+  grpc_health: false
+  error_codes: false
+  market_telemetry: false
