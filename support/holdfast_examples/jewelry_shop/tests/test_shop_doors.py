@@ -52,11 +52,11 @@ class NoWait:
         del seconds
 
 
-def test_the_promises_that_need_a_door() -> None:
+def test_so_many_promises_need_a_door() -> None:
     whole, in_part, none = promises_by_reach(published("jewelry-shop"))
     numbers = "104 304 305 401 402 403 404 405 510 606 608 701 804 852 853 854 951 1004 1101 1151"
     assert none == {f"JS-{number}" for number in numbers.split()}
-    assert len(whole | in_part) == 54
+    assert (len(whole), in_part) == (50, {"JS-202", "JS-251", "JS-601", "JS-1053"})
 
 
 def test_the_published_profile_shuts_every_door_and_the_example_none() -> None:
