@@ -30,7 +30,22 @@ def test_it_keeps_its_promises(run, setup):
     assert all(re.search(rf"\b({one}) of \1 checks are green", ran.text) for one in CHECKS[setup].split()), ran.text
 
 
-@pytest.mark.parametrize("setup", ["single", "announce"], indirect=True)
+@pytest.mark.parametrize("setup", ["single", "announce", "django"], indirect=True)
 def test_its_sabotages_are_caught(run, setup):
     ran = run(HOLDFAST, "prove", setup)
     assert ran.code == 0, ran.trouble
+
+
+@pytest.mark.parametrize("setup", ["django"], indirect=True)
+def test_a_journey_on_an_application_of_others_is_green_and_leaves_nothing(run, setup):
+    checked = run(HOLDFAST, "--profile", setup, "profile", "check")
+    assert (checked.code, "a customer signs in" in checked.text) == (0, True), checked.trouble
+    for chosen, checks in (
+        (["support/holdfast_examples/setups/django/features"], 5),
+        (["--tags", "@WB-107 or @WB-111"], 4),
+    ):
+        ran = run(HOLDFAST, "--profile", setup, "test", *chosen)
+        assert (ran.code, f"{checks} of {checks} checks are green" in ran.text) == (0, True), ran.trouble
+    psql = ["psql", "-U", "postgres", "-h", "/run/postgresql", "django", "-Atc", "SELECT url FROM django_flatpage"]
+    left = run(HOLDFAST, "kubectl", "-n", setup, "exec", "orders-db-0", "-c", "postgres", "--", *psql)
+    assert [line for line in left.text.splitlines() if line.startswith("/")] == ["/welcome/"], left.trouble
