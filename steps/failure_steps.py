@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.calls import proxy_faults
+from holdfast.checks import dependencies
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import lasting
@@ -28,6 +29,12 @@ def calls_can_be_disturbed(context: BehaveContext, service: str) -> None:
 def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
     """Something is lost, changed or given back, while customers go on."""
     victim.lose(context.world, loss)
+
+
+@when('the {store:Store} "{name}" that it uses crashes', disruptive=True)
+def used_store_crashes(context: BehaveContext, store: str, name: str) -> None:
+    """One of those that the profile names under `uses` of the website, while customers go on."""
+    dependencies.crash(context.world, name, store)
 
 
 @when("{victim:Victim} {trouble:Trouble} for {span:Duration}", disruptive=True)

@@ -29,12 +29,14 @@ class Dependency:
     writer: Traffic
 
 
-def crash(world: World) -> None:
-    """The primary of the one store that the scenario's website uses is killed."""
-    system = world.installation
-    if len(system.profile.site.uses) != 1:
-        raise Unknown("this step is for a website that `uses` one store: say `the leading database crashes`")
-    noun = system.profile.stores[system.profile.site.uses[0]].noun
+def crash(world: World, name: str = "", noun: str = "") -> None:
+    """The primary of a store that the scenario's website uses is killed; without a name, of the only one."""
+    system, uses = world.installation, world.installation.profile.site.uses
+    name = name or (uses[0] if len(uses) == 1 else "")
+    if name not in uses or noun not in ("", system.profile.stores[name].noun):
+        raise Unknown(f"the step must name one of the stores that the website `uses`: {', '.join(uses) or 'none'}")
+    noun = system.profile.stores[name].noun
+    system.stores_meant[noun] = name
     injector(world)  # nothing is written where nothing may be broken
     writer = store_of(system, noun).write()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
@@ -52,7 +54,7 @@ def judge_after_return(world: World, limit: float) -> Judged:
     incident, crashed = world.incident, world.things.get(Dependency)
     back = _back(incident, crashed)
     when = f"{back.after - incident.fault:.1f} to {back.before - incident.fault:.1f} s after the crash"
-    judged = incident.judge(limit, back, figures=[(f"{crashed.noun} back", when)])
+    judged = incident.judge(limit, back, figures=[(f"{crashed.noun} back", when)], after=f"the {crashed.noun} was back")
     if judged.verdict.kind != "broken":
         return judged
     stays = f"the website stays broken although its {crashed.noun} is back"

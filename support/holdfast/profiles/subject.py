@@ -5,19 +5,13 @@ from __future__ import annotations
 from holdfast.profiles.model import Profile
 from holdfast.profiles.stores import KINDS
 
-USING = " using "  # between a website and one of the stores that it uses
-
 
 def about(profile: Profile, entry: str) -> Profile:
     """The platform with this entry alone, under the name that the features have for it; whole for any other name.
 
-    A website is the only one then, and keeps its name and everything around it, which serves it. As
-    "<website> using <store>" it uses only that store.
+    A website is the only one then, and keeps its name and everything around it, which serves it.
     """
     if store := profile.stores.get(entry):
         nothing: dict[str, object] = {key: {} for key in ("workloads", *KINDS, "web")}
         return profile.model_copy(update=nothing | {profile.kind_of(entry): {store.noun: store}})
-    for name, site in profile.web.items():
-        if (used := entry.removeprefix(name + USING)) != entry and used in site.uses:
-            return profile.model_copy(update={"web": {name: site.model_copy(update={"uses": [used]})}})
     return profile.model_copy(update={"web": {entry: profile.web[entry]}}) if entry in profile.web else profile

@@ -24,6 +24,7 @@ class Outage:
     promised: float | None  # None: no step has judged its length
     tried: int  # attempts after the fault
     risk: str = ""  # settings that allow more than was promised
+    after: str = ""  # the moment from which it counts, such as "the cache was back"; empty: from the fault
 
     def attach(self) -> None:
         attach_json(_NAME, asdict(self))
@@ -58,7 +59,8 @@ def read_failures(results: Path) -> list[Failure]:
                 sentence = re.sub("^this ", "a ", sentence)  # which one is told by a step that is not shown
                 what = [sentence] if word == "When" else [*what, sentence]
                 words = ", then ".join(what)
-            judged += [Failure(words, result_of(told), Outage(**one)) for one in read_attached(step, results, _NAME)]
+            for one in (Outage(**one) for one in read_attached(step, results, _NAME)):
+                judged.append(Failure(f"{words} (after {one.after})" if one.after else words, result_of(told), one))
         observed = [Outage(**one) for some in read_attached(told, results, _OBSERVED) for one in some]
         found += [*judged, *_beside(judged, observed, words, result_of(told))]
     return found
@@ -69,7 +71,8 @@ def _beside(judged: Sequence[Failure], observed: Sequence[Outage], words: str, r
     named = [
         Failure(f"{words} (another outage)" if place else words, result, one) for place, one in enumerate(observed)
     ]
-    told = observed and any(one.outage.most is None or one.outage.most >= observed[0].least for one in judged)
+    whole = [one.outage for one in judged if not one.outage.after]
+    told = observed and any(one.most is None or one.most >= observed[0].least for one in whole)
     return named[1:] if told else named
 
 

@@ -29,7 +29,7 @@ from holdfast.runner import rbac
 from holdfast.runner.equipment import guards_of
 from holdfast.runner.lifecycle import refuse_absent_system
 from holdfast.runner.needs import Needs
-from holdfast.runner.subjects import subjects_of
+from holdfast.runner.subjects import Subject, subjects_of
 from holdfast.runner.tags import Tag, needs, promise_ids, waived
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.workloads import Parts, PartState
@@ -269,17 +269,16 @@ def _planned(
                     skipped.setdefault(reason, []).append(ids or title)
                 else:
                     chosen.append((title, tags))
-                    hit.update(_victims(profile, subject.entry) if tags & _BREAKING else ())
+                    hit.update(_victims(profile, subject) if tags & _BREAKING else ())
     return chosen, skipped, hit
 
 
-def _victims(profile: Profile, subject: str) -> Iterable[str]:
-    """A website's workloads or the store that it is using, a store with its companions, or everything."""
-    if subject in profile.web:
-        return profile.web[subject].workloads
-    if subject and subject not in profile.stores:
-        return about(profile, subject).site.uses
-    return [subject, *profile.stores[subject].companions(subject)] if subject else profile.entries
+def _victims(profile: Profile, subject: Subject) -> Iterable[str]:
+    """A website's workloads or the store that it uses, a store with its companions, or everything."""
+    name = subject.entry
+    if name in profile.web:
+        return [subject.store] if subject.store else profile.web[name].workloads
+    return [name, *profile.stores[name].companions(name)] if name else profile.entries
 
 
 def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario]) -> Iterator[str]:

@@ -17,12 +17,12 @@ from behave.model import Tag
 
 from holdfast.base.paths import PROFILE_FILE, is_own
 from holdfast.profiles import GENERAL, Profile
-from holdfast.profiles.subject import USING
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import OUTSIDE, system_of
 from holdfast.runner.agreed_limits import apply_limits
 
 _OF_EACH_STORE = "needs.web.uses"  # the tag of a feature that runs for each store of its website
+_ANY_STORE = "the database or cache that it uses"
 
 # behave's tags are strings with a line number, which `copy` cannot make anew; like all strings they never change.
 Tag.__deepcopy__ = lambda tag, _: tag
@@ -37,6 +37,7 @@ class Subject:
     title: str = ""
     named: bool = False  # whether the names of features must tell it from others
     missing: str = ""  # why there is none
+    store: str = ""  # the one that a website uses, in a feature that runs for each of them
 
     def __str__(self) -> str:
         return self.title
@@ -63,11 +64,8 @@ def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) 
 
 def _with_each_store(subject: Subject, profiles: Mapping[str, Profile]) -> list[Subject]:
     """A website once with each store that it uses; any other subject as it is."""
-    site = profiles[subject.profile].web.get(subject.entry) if subject.entry else None
-    pairs = [subject.entry + USING + store for store in dict.fromkeys(site.uses)] if site else []
-    return [replace(subject, entry=one, title=subject.title.replace(subject.entry, one, 1)) for one in pairs] or [
-        subject
-    ]
+    site = profiles[subject.profile].web.get(subject.entry)
+    return [replace(subject, store=one) for one in dict.fromkeys(site.uses if site else ())] or [subject]
 
 
 def runs_for(file: str | Path, profile: Profile) -> bool:
@@ -110,7 +108,10 @@ def _made_for(feature: Any, subject: Subject, profiles: Mapping[str, Profile]) -
     made = copy.deepcopy(feature) if subject.named else feature
     made.subject = subject
     if subject.named:
-        made.name = f"{feature.name} ({subject})"
+        made.name = f"{feature.name} ({subject}{f', with {subject.store}' if subject.store else ''})"
+    for step in (step for one in made.walk_scenarios() for step in one.all_steps) if subject.store else ():
+        noun = profiles[subject.profile].stores[subject.store].noun
+        step.name = step.name.replace(_ANY_STORE, f'the {noun} "{subject.store}" that it uses')
     if subject.profile:
         apply_limits(made, profiles[subject.profile].limits)
     return made

@@ -190,12 +190,17 @@ class Incident:
         return [one for one in found if one.ok and one.answered_by and one.start >= self.in_effect]
 
     def judge(
-        self, limit: float, since: Moment | None = None, causes: Sequence[str] = (), figures: Sequence[Figure] = ()
+        self,
+        limit: float,
+        since: Moment | None = None,
+        causes: Sequence[str] = (),
+        figures: Sequence[Figure] = (),
+        after: str = "",
     ) -> Judged:
         """Whether requests succeeded again `limit` seconds after the fault, or after a later moment of it.
 
         Waits until that is decided, measures, judges, and draws the chart, in this order. A later
-        moment has causes and measurements of its own, given here.
+        moment has causes and measurements of its own, given here; `after` names it in the report.
         """
         if self.shows_late:
             self.await_end()
@@ -206,7 +211,7 @@ class Incident:
         attach_svg(
             "What customers got", self._picture(seen, limit + (since.after - self.fault if since else 0), verdict)
         )
-        self._outage(seen, limit, since).attach()
+        replace(self._outage(seen, limit, since), after=after).attach()
         why = [*(causes if since else self.explain(seen, limit)), *self._told(seen, since)]
         found = [*self._figures(seen, limit, verdict), *figures, *([] if since else self.figures(limit))]
         return Judged(verdict, why, found).attach("Figures of the incident")

@@ -94,6 +94,7 @@ class Installation:
         self.namespace, self.subject = suite.profile.cluster.namespace, world.subject
         self._suite, self._observer = suite, suite.observer
         self.clean_up: CleanUp = world.register
+        self.stores_meant: dict[str, str] = {}  # noun -> the store that a step has called so
         self._opened: list[IngressClient] = []
         # Registered first, so that it runs last: other clean-ups may still need the client.
         world.register("close the connection to the Ingress", self._close)
@@ -235,7 +236,7 @@ class Installation:
         if not names:
             raise Unknown(f"the profile names no {noun}")
         used = [name for name in names if self.profile.web and name in self.profile.site.uses]
-        names = used if len(used) == 1 else names
+        names = [self.stores_meant[noun]] if noun in self.stores_meant else used if len(used) == 1 else names
         if len(names) > 1 and noun not in names:
             raise Unknown(f'the profile has several of them and none is called "{noun}": {", ".join(names)}')
         return cast("Store", self.the(Workload, noun if noun in names else names[0]))
