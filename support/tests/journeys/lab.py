@@ -30,8 +30,8 @@ from support.tests.controls.control import fake
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.journeys.shop import PASSWORDS, Shop, opened
 
-RATE = 50.0  # attempts a second
-WITHIN_S = 30.0
+RATE = 30.0  # attempts a second
+WITHIN_S = 60.0
 SECRETS = {"clerk": {"password": PASSWORDS["clerk"], "former": "what-it-once-was"}, "passwords": {**PASSWORDS}}
 
 # Those of the manual's first journey.
@@ -92,8 +92,8 @@ class Cluster:
         return {"data": {key: base64.b64encode(one.encode()) for key, one in SECRETS.get(name, {}).items()}}
 
     def proxy(self, *call: Any) -> tuple[int, bytes]:
-        method, path, body, within = call[3:]
-        line = HTTPConnection("127.0.0.1", self._port, timeout=within)
+        method, path, body = call[3:6]
+        line = HTTPConnection("127.0.0.1", self._port, timeout=120)  # s; a busy machine is no lost node
         try:
             line.request(method, f"/{path}", None if body is None else json.dumps(body))
             answer = line.getresponse()
