@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import difflib
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from typing import Any
@@ -30,8 +30,14 @@ class Said:
     values: Mapping[str, Any]
 
 
-def parameters(name: str) -> list[str]:
-    return [one[1] or one[2] for one in _PIECE.finditer(name) if one[1] or one[2]]
+@cache
+def parameters(name: str) -> tuple[str, ...]:
+    return tuple(one[1] or one[2] for one in _PIECE.finditer(name) if one[1] or one[2])
+
+
+@cache  # that of `re` holds only 512
+def _compiled(name: str) -> re.Pattern[str]:
+    return re.compile(pattern(name, "("))
 
 
 @cache
@@ -53,12 +59,12 @@ def value_of(word: str) -> Any:
     return word[1:-1] if re.fullmatch(_QUOTED, word) else word
 
 
-def said(sentence: str, names: Iterable[str]) -> Said | None:
+def said(sentence: str, names: Collection[str]) -> Said | None:
     """The action that a sentence names; of several the one with the fewest parameters."""
-    for name in sorted(names, key=lambda one: len(parameters(one))):
-        if sentence == name:  # as another action refers to it: its values are passed on
-            return Said(sentence, name, {})
-        if found := re.fullmatch(pattern(name, "("), sentence):
+    if sentence in names:  # as another action refers to it: its values are passed on
+        return Said(sentence, sentence, {})
+    for name in sorted(names, key=lambda one: len(parameters(one))) if sentence else ():
+        if found := _compiled(name).fullmatch(sentence):
             return Said(sentence, name, dict(zip(parameters(name), map(value_of, found.groups()), strict=True)))
     return None
 

@@ -66,11 +66,12 @@ def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
     feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
     found = for_every_subject([feature], {"team": profile})
-    seen = [about(profile, subject_of(one).entry) for one in found]
-    assert [(*one.web, *one.site.uses, bool(one.lacking("web.uses"))) for one in seen] == [
-        ("shop", "orders", False),
-        ("shop", "sessions", False),
-        ("office", "users", False),
-        ("flyer", True),
+    crashes = [next(step.name for step in one.walk_scenarios()[0].steps if step.step_type == "when") for one in found]
+    assert list(zip((subject_of(one).entry for one in found), crashes, strict=True)) == [
+        ("shop", 'the database "orders" that it uses crashes'),
+        ("shop", 'the cache "sessions" that it uses crashes'),
+        ("office", 'the database "users" that it uses crashes'),
+        ("flyer", "the database or cache that it uses crashes"),
     ]
+    assert [name for name in uses if about(profile, name).lacking("web.uses")] == ["flyer"]
     assert len({one.name for one in found}) == len(found)

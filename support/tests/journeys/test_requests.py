@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 from email import message_from_bytes
 from typing import Any
 
@@ -224,6 +225,25 @@ def test_a_token_of_an_identity_provider_is_sent_to_the_website(lab: Lab) -> Non
         actions = changed(API, "signs in", post=f"http://localhost:{provider.port}/api/login")
         lab.scenario(actions).does("Ann", "signs in and orders 1 ring")
     assert (provider.lines(), lab.shop.orders[0]["user"]) == (["POST /api/login"], "clerk")
+
+
+def test_a_failure_has_the_values_of_its_path_but_no_secret(lab: Lab) -> None:
+    scenario = lab.scenario({**API, "asks": {"get": "/api/x/{order}/{token}?p={secret:clerk/password}&x=1"}})
+    with pytest.raises(Broken, match=r"&x=1, order = 1\)\n"):
+        scenario.does("Ann", "signs in, orders 1 ring and asks")
+
+
+def test_a_name_that_does_not_resolve_is_unknown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    real = socket.getaddrinfo
+
+    def resolves(host: str, *more: Any, **others: Any) -> Any:
+        if host != "127.0.0.1":
+            raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        return real(host, *more, **others)
+
+    monkeypatch.setattr(socket, "getaddrinfo", resolves)
+    with pytest.raises(Unknown, match=r"(?s)does not know a host.*not known \(auth.invalid:8080\)"):
+        once(lab, post="http://auth.invalid:8080/token")
 
 
 def test_a_website_that_hangs_up_is_broken(lab: Lab) -> None:

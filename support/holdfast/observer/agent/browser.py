@@ -130,6 +130,8 @@ class Browser:
             if (key := repr(sent)) not in self.cache:
                 self.cache[key] = asyncio.create_task(self._exchange(sent, step["timeout_s"]))
             reply = await self.cache[key]
+        if not reply.sent:
+            reply = replace(reply, error=f"{reply.error} ({urlsplit(base).netloc})")
         if not reply.sent or 400 <= reply.status < 500:
             self.wrote = wrote
         for line in reply.headers.get("set-cookie", "").splitlines():

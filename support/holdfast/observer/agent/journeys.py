@@ -43,6 +43,7 @@ class Done:
     step: int = -1  # the one that failed; -1: none
     expected: str = ""
     came: str = ""
+    filled: str = ""  # the values in that step's path, as in "order = 17"
     status: int = 0  # of the last answer
     instance: str = ""
     no_value: str = ""  # the placeholder for which there was none
@@ -89,6 +90,7 @@ class Customer:
             except Wrong as wrong:
                 done.step, hidden = number, hidden | self._hidden(done, values, steps)
                 done.expected, done.came = _masked(wrong.expected, hidden), _masked(wrong.came, hidden)
+                done.filled = _masked(self._filled(step, values, steps), hidden)
                 _note(done, wrong.answer, values)
             if done.step >= 0:  # an earlier value would name another record, which must not be removed
                 rest = [step, *(one for one in steps[number:] if set(one["writes"]) & set(step["writes"]))]
@@ -124,6 +126,12 @@ class Customer:
             values = {**self._session["values"], **tokens}
             self._session = {"values": values, "cookies": done.cookies, "headers": done.headers}
         return done
+
+    def _filled(self, step: Step, values: Mapping[str, Any], steps: Sequence[Step]) -> str:
+        tokens = _kept_by(one for one in (*self._sign_in, *steps) if one["signs_in"])
+        names = [one for one in templates.names(step["target"]) if ":" not in one and one not in tokens]
+        told = (f"{one} = {templates.as_text(values[one]).partition('?')[0]}" for one in names if one in values)
+        return ", ".join(dict.fromkeys(told))
 
     def _hidden(self, done: Done, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
         tokens = [*_cookies(done), *(word for one in done.headers.values() for word in one.split())]

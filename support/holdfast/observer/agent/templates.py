@@ -18,6 +18,10 @@ def as_text(value: Any) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
+def names(template: str) -> list[str]:
+    return [one[2] for one in _PLACEHOLDER.finditer(template) if one[2]]
+
+
 def text(template: str, values: Mapping[str, Any], escape: Callable[[str], str] = str) -> str:
     """Raises NoValue."""
     return _PLACEHOLDER.sub(lambda one: one[1] or escape(as_text(_value(one[2], values))), template)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -23,6 +24,7 @@ Session = Mapping[str, Any]
 
 ONCE = "000000"  # in the place of an attempt's number; the three digits after it differ
 _PATIENCE_S = 65.0  # for a rate limit, which is often counted by the minute
+_UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
 _BATCH = 200  # records in one query
 _SHORTEST_TOKEN = 12  # characters; shorter cookies are settings
 
@@ -89,6 +91,10 @@ class Customer:
         done = _read(self.system.observer.ask(question, script.seconds(steps) + _PATIENCE_S), steps)
         if done.no_value:
             raise Unknown(lacking(steps[done.step]["sentence"], done.no_value, self.actions))
+        if not done.status and _UNRESOLVED.match(done.came):
+            remedy = "Correct the host in the profile. A `url` whose name has no dot is a Service of its namespace."
+            told = f"The cluster's DNS does not know a host, so nothing is known.\n{wrong_answer(done, steps)}"
+            raise Unknown(f"{told}\nRemedy:    {remedy}")
         if done.step >= 0 and done.status == TOO_MANY and TOO_MANY not in steps[done.step]["expect"]["status"]:
             remedy = "raise its rate limit, or exempt the observer's pods from it"
             raise Unknown(
@@ -136,7 +142,7 @@ def request_of(step: Step) -> str:
 def wrong_answer(done: Done, steps: Sequence[Step]) -> str:
     """The action, what was expected and what came, as lines of a failure."""
     step = steps[done.step]
-    action = f"{step['sentence']} ({request_of(step)})"
+    action = f"{step['sentence']} ({request_of(step)}{f', {done.filled}' if done.filled else ''})"
     return redact(f"Action:    {action}\nExpected:  {done.expected}\nSeen:      {done.came}")
 
 
