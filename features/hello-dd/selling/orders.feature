@@ -75,23 +75,22 @@ Feature: Orders
 
   Rule: An order that fails gives all its pieces back
 
-    Background:
-      Given a product is in stock
-
     @HD-144 @critical @disruptive @needs.fault_proxy
     Scenario: The pieces are back in stock before the customer is told
+      Given a product is in stock
       When the price service fails for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service fails
       And the stock is as before
 
-    @HD-144 @disruptive @needs.fault_proxy @needs.own.stock_release
+    @HD-144 @disruptive @needs.fault_proxy @needs.own.stock_release @needs.own.new_products
     Scenario: Pieces that cannot be given back at once are given back later
+      Given 10 pieces of a product are in stock at 45.00
       When the price service fails for up to 20 seconds
       And giving pieces back fails for up to 20 seconds
       And a customer buys 2 pieces
       Then it is refused because the price service fails
-      And the stock is as before within 10 seconds after the failure has ended
+      And 10 pieces are left again within 10 seconds after the failure has ended
 
   Rule: An order is carried out once, even if it is sent twice
 

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from market_customers import KEY
-from real_market import Market, delivered
 
 from holdfast.base.errors import Skipped
 from holdfast.profiles import load_profile
@@ -35,7 +34,7 @@ HARMLESS = [
 
 
 @pytest.fixture
-def near(market: Market) -> NearSystem:
+def near(market: Any) -> NearSystem:
     ports = {
         "monolith:3000": int(market.monolith.settings["PORT"]),
         "listings:8086": int(market.listings.settings["PORT"]),
@@ -46,7 +45,7 @@ def near(market: Market) -> NearSystem:
     secrets = {f"{name}-postgres-credentials/auditor-password": "auditor-word" for name in ("svetu", "listings")}
     key = KEY.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
     programs = {"monolith": market.monolith, "listings": market.listings}
-    return NearSystem(ports, programs, secrets | {"svetu-jwt-signing/private.pem": key}, delivered())
+    return NearSystem(ports, programs, secrets | {"svetu-jwt-signing/private.pem": key}, market.monolith.settings)
 
 
 def as_published(question: Json, answer: Json) -> Json:
