@@ -27,8 +27,6 @@ def _listed(given: object) -> object:
 
 
 def _text(given: object) -> object:
-    if isinstance(given, dict) and list(given.values()) == [None]:
-        raise ValueError(f'YAML reads {{{next(iter(given))}}} as a mapping: put it in quotes, as in "{{id}}"')
     return str(given) if type(given) in (int, float) else given
 
 
@@ -64,6 +62,8 @@ def _regex(text: str) -> str:
 
 
 def _address(text: str) -> str:
+    if not re.match(r"/|https?://[^/{}]+(/|$)|\{\w+\}", text):
+        raise ValueError("begin a path with /, and a whole URL with http:// or https://")
     if text.startswith("http") and urlsplit(text).port == 0:  # raises ValueError for a port that is no number
         raise ValueError("write a port from 1 to 65535")
     return text
@@ -85,7 +85,6 @@ def _compared(wanted: Any) -> Any:
     if not isinstance(wanted, dict):
         return wanted
     if not wanted or wanted.keys() - set(COMPARISONS):
-        _text(wanted)
         raise ValueError(f"write a value, or a mapping of {', '.join(COMPARISONS)}; an object goes below equals")
     if "matches" in wanted:
         _regex(str(wanted["matches"]))
@@ -100,7 +99,7 @@ def _compared(wanted: Any) -> Any:
 Text = Annotated[str, BeforeValidator(_text)]
 Words = Annotated[Text, Field(min_length=1)]
 Sentences = Annotated[list[Words], BeforeValidator(_listed)]
-Target = Annotated[Text, Field(pattern=r"^(/|https?://[^/{}]+(/|$)|\{\w+\})"), AfterValidator(_address)]
+Target = Annotated[Text, AfterValidator(_address)]
 Fields = Annotated[dict[str, list[Text]], BeforeValidator(_fields)]
 Headers = dict[Annotated[str, AfterValidator(_header)], Text]
 Path = Annotated[str, AfterValidator(_json_path)]

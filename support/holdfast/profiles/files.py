@@ -74,6 +74,10 @@ def _is_path(name: str) -> bool:
 
 def _as_meant(value: Any, text: str, place: yaml_files.Place) -> Any:
     """A key with nothing after it, such as `patroni:`, names a section; only in a request's body it is JSON's null."""
+    if not text and place[2:3] == ("actions",) and place[5:] and (place[6:] or place[4] not in ("expect", "keep")):
+        if place[4] in ("form", "query") and not place[6:]:
+            return ""
+        raise ValueError('has a key without a value: put a {name} in quotes, as in "{id}", or write null')
     if not text:
         inside = place[4:] if place[2:4] == ("write", "body") else ()
         if inside[1:] and inside[-1] == "id":

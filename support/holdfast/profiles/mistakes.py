@@ -91,7 +91,7 @@ def _sentence(kind: str, place: Place, message: str, model: type[BaseModel], abo
     meaning = _meaning(section, str(key)) if section else ""
     reason = _PLAINLY.get(kind, message.removeprefix("Value error, "))
     if kind == "model_type" and (inner := _section_at(model, place)):
-        needed = [name for name, one in inner.model_fields.items() if one.is_required()]
+        needed = [name for name, one in inner.model_fields.items() if one.is_required()] or [*inner.model_fields][:1]
         reason = f"write it with keys, such as {{{', '.join(f'{name}: ...' for name in needed)}}}"
     return f"{whole}: {reason[:1].lower()}{reason[1:]}{f'; what belongs there: {meaning}' if meaning else ''}."
 

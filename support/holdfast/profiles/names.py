@@ -29,9 +29,10 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
     yield from (f"{name} is the name of two entries." for name, times in Counter(named).items() if times > 1)
     for path in entries.values():
         yield from unknown(body, (*path, "reaches"), entries)
+    stores = [name for name, place in places if place[0] in KINDS]
     for site in words_at(body, "web"):
         yield from unknown(body, ("web", site, "workloads"), entries)
-        yield from unknown(body, ("web", site, "uses"), [name for name, place in places if place[0] in KINDS])
+        yield from unknown(body, ("web", site, "uses"), stores, listed=True)
     yield from unknown(body, ("fault_proxy", "routes"), entries)
     for kind in words_at(body, "promises"):
         if kind == DATABASE and not any(body.get(key) and KINDS[key].section.noun == kind for key in KINDS):
@@ -40,12 +41,13 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
             yield f"promises names {kind}, but the profile has no section {kind}."
 
 
-def unknown(body: Any, place: tuple[str, ...], known: Collection[str]) -> Iterator[str]:
+def unknown(body: Any, place: tuple[str, ...], known: Collection[str], *, listed: bool = False) -> Iterator[str]:
     """One sentence for each word in this place that is not known, with the one that it is close to."""
     for word in words_at(body, *place):
         if word not in known:
             close = difflib.get_close_matches(word, known, n=1) if len(known) <= _MOST_COMPARED else []
-            yield f"{'.'.join(place)}: there is no {word!r}.{f' Did you mean {close[0]!r}?' if close else ''}"
+            others = f" The profile has {', '.join(known) or 'none'}." if listed else ""
+            yield f"{'.'.join(place)}: there is no {word!r}.{f' Did you mean {close[0]!r}?' if close else others}"
 
 
 def words_at(body: Any, *place: str) -> list[str]:

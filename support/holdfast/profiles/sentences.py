@@ -18,6 +18,7 @@ _PIECE = re.compile(r'"\{(\w+)\}"|\{(\w+)\}|\((\w+)\)|(\w+(?:/\w+)+)|(.)', re.DO
 _QUOTED, _WORD = r'"[^"]*"', r'"[^"]*"|[^\s",]+'
 _NUMBER = re.compile(r"-?(0|[1-9]\d{0,14})(\.\d{0,5}[1-9])?")  # those that are written the same way as JSON
 _SECRET = re.compile(r"secret:[a-z0-9{][\w.{}-]*/[\w.{}-]+|env:[A-Za-z_{][\w{}]*", re.ASCII)
+_KINDS, _OTHER_KIND = ("secret", "env"), re.compile(r"\{(\w+):[\w./-]+\}")
 _MOST_REQUESTS = 50  # of one action with all its steps
 
 
@@ -134,23 +135,16 @@ def _endless(actions: Mapping[str, Action], path: list[str], count: list[int] | 
 def _in_values(action: Action, given: set[str]) -> Iterator[str]:
     for taken in sorted({*action.keep, *action.values} & set(BUILT_IN)):
         yield f"sets {taken}, which is holdfast's own: choose another name, such as order_{taken}"
-    for name in _unquoted([action.json, *action.values.values(), *action.expect.json.values()]):
-        if name in given or name in BUILT_IN or name.startswith(("secret:", "env:")):
-            yield f'has {{{name}}}, which YAML reads as a mapping: put it in quotes, as in "{{id}}"'
+    for kind in {
+        one for one in _OTHER_KIND.findall(repr(action.model_dump())) if hint(one.lower(), _KINDS) and one not in _KINDS
+    }:
+        yield f"has {{{kind}:...}}, which stands for nothing: write {{secret:<secret>/<key>}} or {{env:<VARIABLE>}}"
     for name in dict.fromkeys(placeholders(action.model_dump())):
         if ":" in name and not _SECRET.fullmatch(name):  # never shown: it may be the password itself
             yield "has a secret in the wrong form: write {secret:<secret>/<key>} or {env:<VARIABLE>}"
         elif ":" not in name and name not in given and name not in BUILT_IN:
-            close = hint(name, [*given, *BUILT_IN])
+            close = hint(name, [*given, *BUILT_IN]) or (f" (a variable is {{env:{name}}})" if name.isupper() else "")
             yield f"uses {{{name}}}, which no action keeps, and no name or `values` gives{close}"
-
-
-def _unquoted(part: Any) -> Iterator[str]:
-    """The key of each mapping that has one key and no value: {name} without quotes, or else {name: null}."""
-    if isinstance(part, dict) and list(part.values()) == [None]:
-        yield from map(str, part)
-    for one in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
-        yield from _unquoted(one)
 
 
 def _in_write(actions: Mapping[str, Action], name: str) -> Iterator[str]:

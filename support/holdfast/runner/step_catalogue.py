@@ -50,10 +50,22 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
 
 
 def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
-    example = f"e.g. {kind.title()} {used[0].name}  ({_where(used[0])})" if used else "(no feature uses it)"
+    example = f"e.g. {kind.title()} {used[0].name}  ({_where(used[0])})" if used else _unused(kind, definition)
     about = inspect.getdoc(definition.func) or ""
     lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
     return "\n".join([*lines, f"    {example}", "", ""])
+
+
+def _unused(kind: str, definition: Any) -> str:
+    """No shipped feature can have an action of the user's profile."""
+    if "{action:SiteAction}" not in definition.pattern:
+        return "(no feature uses it)"
+    words = {
+        "who": "a customer",
+        "action": next(iter(doing.names(registered().profiles)), "..."),
+        "limit": "30 seconds",
+    }
+    return f"e.g. {kind.title()} " + re.sub(r"\{(\w+):\w+\}", lambda one: words[one[1]], definition.pattern)
 
 
 def _where(step: Any) -> str:

@@ -130,14 +130,12 @@ def test_the_check_tells_a_mistake_without_a_cluster(made: Path) -> None:
         ("x:", "x"),
         ("x: {get: /a, post: /b}", "has get and post"),
         ("x: {gett: /a}", "gett"),
-        ("x: {get: a/b}", "get"),
-        ("x: {get: {order}}", "put it in quotes"),
+        ("x: {get: a/b}", "begin a path with /"),
+        ("x: {get: /a, expect: 201}", "such as {status: ...}"),
+        ("x: {post: /a, json: '{secrets:clerk/password}'}", "{secrets:...}, which stands for nothing"),
+        ("x: {post: /a, json: '${TOKEN}'}", "a variable is {env:TOKEN}"),
         ("x: {get: 'http://host:port/a'}", "port"),
         ("x: {get: 'http://[oops/a'}", "get"),
-        ("x: {post: /a, json: {a: [{id}]}}", "put it in quotes"),
-        ("x: {post: /a, json: {a: {secret:a/b}}}", "put it in quotes"),
-        ("x: {post: /a, form: {a: {id}}}", "put it in quotes"),
-        ("x: {get: /a, expect: {json: {$.a: {id}}}}", "put it in quotes"),
         ("x: {post: /a, json: {}, form: {a: b}}", "one of json, form and text"),
         ("x: {submit: /a, json: {}}", "submit sends only form"),
         ("x: {steps: [signs in], expect: {status: 200}}", "expect cannot stand beside steps"),
@@ -174,6 +172,7 @@ def test_a_mistake_in_an_action(tmp_path: Path, action: str, told: str) -> None:
     ("change", "told"),
     [
         ({"uses": ["order"]}, "orders"),
+        ({"uses": ["database"]}, "The profile has orders."),
         ({"journey": {"again": "buys"}}, "journey names 'buys'"),
         ({"write": {"path": "/{id}", "read": "/{id}"}}, "keep one of the two"),
     ],
@@ -184,3 +183,36 @@ def test_a_mistake_in_a_website(tmp_path: Path, change: dict[str, Any], told: st
     Path(file).write_text(yaml.safe_dump(whole))
     with pytest.raises(Refusal, match=told):
         load_profile(file)
+
+
+def typed(folder: Path, action: str) -> str:
+    """As it stands here: written out by a YAML library, a key without a value would get a null."""
+    (file := folder / "typed.yaml").write_text(
+        f"{AROUND}web:\n  shop:\n    url: http://a.b\n    actions:\n      x: {action}"
+    )
+    return str(file)
+
+
+@pytest.mark.parametrize(
+    "action",
+    [
+        "{get: {order}}",
+        "{post: /a, json: {id}}",
+        "{post: /a, json: {a: [{id}]}}",
+        "{post: /a, json: {a: {secret:a/b}}}",
+        "{post: /a, form: {a: {id}}}",
+        "{get: /a, headers: {a: {id}}}",
+        "{get: /a, expect: {contains: {id}}}",
+        "{get: /a, expect: {json: {$.a: {id}}}}",
+    ],
+)
+def test_a_value_that_has_lost_its_quotes(tmp_path: Path, action: str) -> None:
+    with pytest.raises(Refusal, match="in quotes, as in"):
+        load_profile(typed(tmp_path, action))
+
+
+def test_null_and_an_empty_field_are_sent(tmp_path: Path) -> None:
+    assert load_profile(typed(tmp_path, "{post: /a, json: {a: {id: null}}}")).site.actions["x"].json == {
+        "a": {"id": None}
+    }
+    assert load_profile(typed(tmp_path, "{post: /a, form: {a: }}")).site.actions["x"].form == {"a": [""]}

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+import json
+from dataclasses import asdict, replace
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from holdfast.base.waiting import Broken
+from holdfast.report.outages import Outage, read_failures
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.control import fake
@@ -47,3 +50,28 @@ def test_another_member_must_have_taken_over() -> None:
     store.leadership.return_value = fake(leader=made.leader)
     with pytest.raises(Broken, match="no other member took over"):
         made.demand_promotion(LIMIT_S, "No other database took over")
+
+
+def test_the_first_page_has_the_whole_wait_beside_the_time_after_the_return(tmp_path: Path) -> None:
+    def attached(name: str, body: object) -> list[dict[str, str]]:
+        (tmp_path / f"{name}.json").write_text(json.dumps(body))
+        return [{"name": name, "source": f"{name}.json", "type": "application/json"}]
+
+    since = asdict(Outage("journeys", 0.0, 9.0, LIMIT_S, 300, after="the cache was back"))
+    steps = [
+        {"name": "When it crashes", "status": "passed"},
+        {"name": "Then all is well", "status": "passed", "attachments": attached("How long customers waited", since)},
+    ]
+    whole = attached("When customers were not served", [asdict(Outage("journeys", 8.0, 12.0, None, 300))])
+    told = {
+        "name": "x",
+        "status": "passed",
+        "historyId": "x",
+        "start": 1,
+        "stop": 2,
+        "steps": steps,
+        "attachments": whole,
+    }
+    (tmp_path / "x-result.json").write_text(json.dumps(told))
+    found = [(one.what, one.outage.most) for one in read_failures(tmp_path)]
+    assert found == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]

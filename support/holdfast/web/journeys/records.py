@@ -13,6 +13,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import Done
+from holdfast.report.attach import attach_text
 from holdfast.web.journeys import script
 from holdfast.web.journeys.customer import Customer, Session, wrong_answer
 from holdfast.web.journeys.script import Script, Step, Write
@@ -105,6 +106,9 @@ class Records:
                 values, cookies = one["session"]["values"], None if "prefix" in needs else one["session"].get("cookies")
                 alike.setdefault(repr([cookies, *map(values.get, needs)]), []).append(one)
         left = list(alike.values())
+        if {"id", "prefix"}.isdisjoint(needs) and (unsure := sum(one["outcome"] == "info" for one in writes)):
+            names = f"their {{id}} begins with {self.customer.shared.prefix}"
+            attach_text("Records that may be left", f"Up to {unsure}, whose answers were lost; {names}.")
         for at_once in (_REMOVED_AT_ONCE, 1):  # a website may refuse concurrent changes to one list
             ends = self._do(self.write.undo, [group[0]["session"] for group in left], at_once)
             failed = [(group, end) for group, end in zip(left, ends, strict=True) if self._stays(group, end)]
@@ -121,9 +125,8 @@ class Records:
         if end.step < 0 or end.status in _GONE:
             return False
         unnamed = end.no_value or (end.step < len(self.write.undo) - 1 and 200 <= end.status < 300)
-        return not unnamed or any(
-            one["outcome"] == "ok" for one in writes
-        )  # else its answer was lost, or it is not there
+        # One that is unnamed and unconfirmed has lost its answer, or is not there.
+        return not unnamed or any(one["outcome"] == "ok" for one in writes)
 
     def _says_nothing(self, seen: Done) -> bool:
         if seen.no_value or (seen.status and seen.status == self.absent):
