@@ -17,6 +17,7 @@ from holdfast.runner.order import is_chosen
 from holdfast.runner.reading import mistakes
 
 _PUT_OFF = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
+_ALIKE = 0.5  # half alike: the same in other words
 
 
 def unknown_sentences(undefined: Iterable[Any], known: StepRegistry, folder: Path | None = None) -> Iterator[str]:
@@ -25,9 +26,21 @@ def unknown_sentences(undefined: Iterable[Any], known: StepRegistry, folder: Pat
     written = {step.name: _sentence(step) for step in steps if known.find_step_definition(step)}
     existing = {re.sub(r"\d+", "", name): name for name in written}.values()  # one of those that differ in numbers
     for step in {_sentence(step): step for step in undefined}.values():
-        close = difflib.get_close_matches(step.name, existing, cutoff=0.5)  # half alike: the same in other words
-        remedy = ["  Sentences like it:", *(f"    {written[name]}" for name in close)] if close else []
+        close = [written[name] for name in difflib.get_close_matches(step.name, existing, cutoff=_ALIKE)]
+        close = [*_with_actions(step), *close][:3]
+        remedy = ["  Sentences like it:", *(f"    {one}" for one in close)] if close else []
         yield "\n".join([f"{step.location}: this sentence does not exist: {_sentence(step)}", *remedy, ""])
+
+
+def _with_actions(step: Any) -> list[str]:
+    """The actions of the profile that it may mean: these are closer to a team than the shipped examples' sentences."""
+    from holdfast.runner.vocabulary import registered  # imports every check; an early refusal must not wait for it
+    from holdfast.web.journeys import doing
+
+    repeated, names = "again and again" in step.name, doing.names(registered().profiles)
+    text = " ".join(step.name.replace("again and again", "").split())
+    close = difflib.get_close_matches(text, [f"the customer {one}" for one in names], cutoff=_ALIKE + 0.1)
+    return [f"{'Given again and again' if repeated else step.step_type.title()} {one}" for one in close]
 
 
 def refuse_hidden_harm(features: Iterable[Any], config: Any, known: StepRegistry) -> None:

@@ -57,15 +57,12 @@ def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
 
 
 def _unused(kind: str, definition: Any) -> str:
-    """No shipped feature can have an action of the user's profile."""
-    if "{action:SiteAction}" not in definition.pattern:
+    """No shipped feature can have an action or a store of the user's profile."""
+    if not re.search(r":SiteAction}|that it uses", definition.pattern):
         return "(no feature uses it)"
-    words = {
-        "who": "a customer",
-        "action": next(iter(doing.names(registered().profiles)), "..."),
-        "limit": "30 seconds",
-    }
-    return f"e.g. {kind.title()} " + re.sub(r"\{(\w+):\w+\}", lambda one: words[one[1]], definition.pattern)
+    action = next(iter(doing.names(registered().profiles)), "signs in")
+    words = {"who": "a customer", "action": action, "limit": "30 seconds", "store": "database", "name": "orders"}
+    return f"e.g. {kind.title()} " + re.sub(r"\{(\w+)(:\w+)?\}", lambda one: words[one[1]], definition.pattern)
 
 
 def _where(step: Any) -> str:

@@ -111,6 +111,16 @@ def test_a_dry_run_tells_each_step_that_could_not_be_done(made: Path) -> None:
     assert [why for line, why in wanted.items() if why not in found[line]] == []
 
 
+def test_a_sentence_that_is_almost_an_action_is_told_that_action(made: Path) -> None:
+    profile(made)
+    steps = "When the new customer signs in\nGiven a customer orders 1 ring again and again"
+    (made / "features/near.feature").write_text(f"Feature: Near\nScenario: One\n{steps}\n")
+    _, told = holdfast(made, "test", "--dry-run", "features/near.feature")
+    (made / "features/near.feature").unlink()
+    first = re.findall(r"Sentences like it:\n +(.*)", told)
+    assert first == ["When the customer signs in", "Given again and again the customer orders {pieces} ring(s)"], told
+
+
 def test_the_actions_are_listed(made: Path) -> None:
     profile(made, more=MORE)
     code, told = holdfast(made, "steps", "action")

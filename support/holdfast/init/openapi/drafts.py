@@ -163,7 +163,13 @@ class Drafts:
         kept = {kind.value for kind in self._kinds.values()} - {"id"}
         writes = [one for one in self.actions.values() if "confirmed_by" in one.action and not one.asked]
         alone = [one for one in writes if kept.isdisjoint(placeholders(one.action["post"]))]
-        best = min(alone, key=lambda one: "undone_by" not in one.action, default=None)
+
+        def risk(one: Draft) -> tuple[bool, ...]:
+            """It is sent ten times a second."""
+            lasting = re.search("admin|hook|key|token|password|mail", one.action["post"], re.IGNORECASE)
+            return bool(lasting), "undone_by" not in one.action, "id" not in placeholders(one.action)
+
+        best = min(alone, key=risk, default=None)
         first = {"first": "signs in"} if "signs in" in self.actions else {}
         return first | {"again": best.name} if best else {}
 
