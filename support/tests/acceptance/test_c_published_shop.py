@@ -12,11 +12,12 @@ import yaml
 
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters import choice, kubectl, systems
+from holdfast.clusters import choice, delivery, kubectl, systems
 from holdfast.clusters.sabotage import Saboteur, catalogue
+from holdfast.report import folders
 from holdfast.report.verdict import read_results
 from holdfast_examples.jewelry_shop.binding.shops import description, new_people
-from support.tests.acceptance.conftest import HOLDFAST, Ran, Run, ask_database
+from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run, ask_database
 
 pytestmark = pytest.mark.acceptance
 SHOP = systems.System("jewelry-shop")
@@ -29,19 +30,20 @@ def in_the_shop(*words: str, stdin: str | None = None) -> str:
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _doors_shut(run: Run) -> Iterator[None]:
-    if "jewelry-shop-db-0" not in in_the_shop("get", "pods"):
-        assert run(HOLDFAST, "up", "--system", SHOP.name).code == 0
+def _doors_shut() -> Iterator[None]:
+    delivery.deliver(SHOP, choice.own_platform(), Steps())
     saboteur = Saboteur(SHOP, choice.own_platform(), Steps())
     saboteur.apply(SHUT)
     yield
     saboteur.remove(SHUT)
 
 
-def passing(run: Run, profile: Path, tags: str, *more: str) -> tuple[Ran, set[str]]:
-    """A run, and the promises of which a scenario has passed."""
-    ran = run(HOLDFAST, "test", "--profile", str(profile), "--tags", tags, *more)
-    results = read_results(project_dir() / "reports" / "latest" / "results")
+def passing(run: Run, profile: Path, tags: str) -> tuple[Ran, set[str]]:
+    """A run, and the promises of which a scenario has passed. Not `holdfast test`, which would open the doors again."""
+    folder = folders.new_run_dir("published")
+    ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": str(profile), folders.RUN_DIR_VARIABLE: str(folder)})
+    assert in_the_shop("exec", "deployment/django", "--", "printenv", "SHOP_SWITCH").strip() == "as_published"
+    results = read_results(folder / "results")
     return ran, {promise for one in results if one.status == "passed" for promise in one.promises}
 
 
