@@ -17,7 +17,7 @@ from holdfast.clusters.sabotage import Saboteur, catalogue
 from holdfast.report import folders
 from holdfast.report.verdict import read_results
 from holdfast_examples.jewelry_shop.binding.shops import description, new_people
-from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run, ask_database
+from support.tests.acceptance.conftest import BEHAVE, Ran, Run, ask_database
 
 pytestmark = pytest.mark.acceptance
 SHOP = systems.System("jewelry-shop")
