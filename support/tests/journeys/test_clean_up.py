@@ -159,12 +159,13 @@ def test_the_trial_of_a_journey_that_cannot_begin_is_removed(lab: Lab) -> None:
     assert (scenario.ends(), left(lab)) == ([], ["old"])
 
 
-def test_a_website_that_is_silent_is_not_asked_for_every_record(lab: Lab) -> None:
+@pytest.mark.parametrize("status", [0, 500])
+def test_a_website_that_is_down_is_not_asked_for_every_record(lab: Lab, status: int) -> None:
     scenario = signed_in(lab, API)
     scenario.repeats("Ann", "orders 1 ring")
     scenario.served(25)
     scenario.world.traffic.stop()
-    lab.shop.hook = lambda _: Told(0)
+    lab.shop.hook = lambda _: Told(status)
     (error,) = scenario.ends()
     assert error.startswith(f"{len(left(lab)) - 1} written records could not be deleted")
     assert len(lab.shop.lines("DELETE")) < 20

@@ -29,7 +29,7 @@ SEQ = "######"  # stands for the attempt in a step's `id`
 _SHOWN = 300  # characters of an answer
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 1.0
 _SIGN_IN_AGAIN_S = 2.0  # at most so often: hashing a password is expensive
-_SILENT = 4  # records in a row without any answer; each may cost a timeout, and there may be thousands
+_SILENT = 4  # records in a row without an answer, or with a server error; each may cost a timeout, and there may be thousands
 _SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settings such as lang=en
 
 
@@ -230,7 +230,7 @@ async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]
                 old = _kept_by(step for step in question["sign_in"] if not step["writes"])
                 values = {"values": {name: value for name, value in own["values"].items() if name not in old}}
                 done = await mine.perform(question["steps"], min(question["each_s"], end - time.monotonic()), values)
-            silent[:] = [*silent, done] if done.came and not done.status else []
+            silent[:] = [*silent, done] if done.came and not 0 < done.status < 500 else []
             return asdict(done)
 
     found = await asyncio.gather(*map(one, question["sessions"]))

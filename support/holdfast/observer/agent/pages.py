@@ -49,7 +49,7 @@ class Page(HTMLParser):
     @property
     def text(self) -> str:
         """Its error messages if it has any, else all that can be read."""
-        return " ".join(" ".join(self._complaints or self._texts).split())
+        return " ".join(" ".join(dict.fromkeys(self._complaints or self._texts)).split())
 
     def form_with(self, names: Collection[str]) -> Form | None:
         """The form that has most of these fields; of several the last that posts: sign-out buttons come first."""
