@@ -151,7 +151,7 @@ def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> 
         return f"process 1 of {place} does the work itself, and nothing in its container can stop it"
     if answer.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
         return f"its processes are out of reach in {place} ({answer.stderr.strip()})"
-    return f"the image of {place} lacks a shell, awk or grep" if answer.code else ""
+    return f"the image of {place} lacks a shell, awk, grep or sort" if answer.code else ""
 
 
 def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:

@@ -1,6 +1,6 @@
 """Shell scripts that find, stop, resume and kill processes inside a container.
 
-Written for a plain sh with awk, grep, sed and setsid, as nearly every image has them. What runs in a container is read
+Written for a plain sh with awk, grep, sort, sed and setsid, as nearly every image has. What runs in a container is read
 from /proc alone: no image needs files or programs for this. Process 1 can be neither stopped nor killed from inside.
 """
 
@@ -35,7 +35,7 @@ PROCESS_1, NO_PROCESS, SURVIVED, FORBIDDEN = 64, 65, 66, 77  # exit codes of the
 
 _FIND = """
 set -eu
-hash awk grep
+hash awk grep sort
 # Number, parent and name of every process, the oldest first.
 table() {
     cat /proc/[0-9]*/status 2>/dev/null |

@@ -54,7 +54,7 @@ def test_a_customer_who_has_signed_out_signs_in_again_for_it(lab: Lab, actions: 
 
 def test_a_redirect_to_the_sign_in_is_not_taken_for_a_removal(lab: Lab) -> None:
     actions = changed(FORMS, "cancels the order", delete=None, post="/cancel/{order}", expect={"status": 302})
-    scenario = signed_in(lab, actions)
+    scenario = signed_in(lab, changed(actions, ORDERS, confirmed_by=None))  # the shop has no such route
     scenario.does("Ann", "orders 1 ring")
     lab.shop.sessions.clear()
     assert scenario.ends() == []
@@ -169,3 +169,10 @@ def test_a_website_that_is_down_is_not_asked_for_every_record(lab: Lab, status: 
     (error,) = scenario.ends()
     assert error.startswith(f"{len(left(lab)) - 1} written records could not be deleted")
     assert len(lab.shop.lines("DELETE")) < 20
+
+
+def test_a_wrong_path_does_not_count_as_removal(lab: Lab) -> None:
+    scenario = signed_in(lab, changed(API, "cancels the order", delete="/api/order/{order}"))
+    scenario.does("Ann", "orders 1 ring")
+    (error,) = scenario.ends()
+    assert (error.startswith("1 written records could not be deleted"), "status 404" in error) == (True, True), error

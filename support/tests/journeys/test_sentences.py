@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.profiles import Profile
-from support.tests.journeys.lab import API, ORDERS, Lab, changed
+from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, changed
 from support.tests.journeys.shop import Told, opened
 
 EACH = changed(API, "signs in", json={"user": "{customer}", "password": "{secret:passwords/{customer}}"})
@@ -140,3 +140,16 @@ def test_the_first_website_with_an_action_is_meant(lab: Lab) -> None:
         scenario.does("Ann", "looks")
         scenario.does("Ann", "signs in")
     assert (lab.shop.lines()[1:], other.lines()[1:]) == (["GET /login/"], ["POST /api/login"])
+
+
+def test_a_cell_is_a_text_where_the_usual_value_is_one(lab: Lab) -> None:
+    notes = {"notes": {"post": "/notes", "json": ["{text}", "{size}"], "values": {"text": "none", "size": 1}}}
+    lab.shop.hook = lambda _: Told(200)
+    lab.scenario(notes).does("Ann", "notes", ["text", "size"], ["52", "52"])
+    assert lab.shop.asked[-1].json == ["52", 52]
+
+
+def test_a_field_that_the_form_lacks_is_named_when_the_form_is_refused(lab: Lab) -> None:
+    actions = changed(FORMS, "signs in", form={"username": "clerk", "password": "{secret:clerk/password}"})
+    with pytest.raises(Unknown, match="the form has no field username, only csrf, password, user;"):
+        lab.scenario(actions).does("Ann", "signs in")

@@ -20,6 +20,7 @@ from .web import Reply, exchange
 
 TOO_MANY = 429
 _REDIRECTS = 10
+_NAMES = 120  # characters of a form's fields in a message
 _PAUSE_S = 0.5  # after a 429 without Retry-After in seconds
 _IN_A_URL = "%/:?#[]@!$&'()*+,;=~"
 _PAGES, _ANYTHING = "text/html, */*;q=0.8", "application/json, */*;q=0.8"
@@ -53,10 +54,12 @@ class Browser:
     until: float  # when it gives up, on the monotonic clock
     patient: bool = True  # whether it asks again after a 429
     wrote: bool = False  # whether a request that may change something has been sent, and not been refused
+    remark: str = ""  # about the last request, for the case that its answer is wrong
     cache: MutableMapping[str, asyncio.Task[Reply]] | None = None  # GETs, shared by many customers
 
     async def ask(self, step: Mapping[str, Any], values: Values) -> Answer:
         """The answer to one step's request. Raises Wrong and NoValue."""
+        self.remark = ""
         target = templates.text(step["target"], values, str if step["target"][0] == "{" else _quoted)
         url = urljoin(self.site["url"], target) if target[:1] != "/" else self.site["url"] + target
         if query := urlencode(_filled(step["query"], values), doseq=True):
@@ -82,6 +85,8 @@ class Browser:
             has = "; ".join(", ".join(sorted(one.names)) for one in page.page.forms if one.names)
             came = f"{urlsplit(page.url).path} with forms of {has}" if page.status == 200 and has else str(page)
             raise Wrong(f"a page with a form{' of ' if given else ''}{', '.join(given)}", came, page)
+        if odd := [name for name in given if name not in form.names]:  # a script of the page may add it
+            self.remark = f"the form has no field {', '.join(odd)}, only {', '.join(sorted(form.names))[:_NAMES]}; "
         fields, url = form.filled(given), urljoin(page.url, form.action).partition("#")[0]
         origin = "://".join(urlsplit(page.url)[:2])
         headers = {"origin": origin, "referer": quote(page.url, _IN_A_URL), **opening.headers}

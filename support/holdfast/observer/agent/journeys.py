@@ -29,7 +29,7 @@ SEQ = "######"  # stands for the attempt in a step's `id`
 _SHOWN = 300  # characters of an answer
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 1.0
 _SIGN_IN_AGAIN_S = 2.0  # at most so often: hashing a password is expensive
-_SILENT = 4  # records in a row without an answer, or with a server error; each may cost a timeout, and there may be thousands
+_SILENT = 4  # records in a row with no answer or a server error: each may cost a timeout, and there may be thousands
 _SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settings such as lang=en
 
 
@@ -175,7 +175,7 @@ async def _until_right(browser: Browser, step: Step, values: ChainMap[str, Any])
 async def _once(browser: Browser, step: Step, values: ChainMap[str, Any]) -> Answer:
     answer = await browser.ask(step, values)
     for expected, came in differences(answer, step, values):
-        raise Wrong(expected, came, answer)
+        raise Wrong(expected, browser.remark + came, answer)
     for name, where in step["keep"].items():
         if (value := kept(answer, where, values, browser.jar(answer.url))) is None:
             place = ", ".join(f"{kind} {one}" for kind, one in where.items() if one)

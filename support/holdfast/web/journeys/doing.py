@@ -72,7 +72,16 @@ def rows_of(table: Any, actions: Mapping[str, Action], said: Sequence[Said]) -> 
         raise Unknown(f'the table has the column "{twice[0]}", but the sentence gives that value already')
     if not table.rows:
         raise Unknown("the table has no row below its headings, so nothing would be done")
-    return [list(zip(columns, map(sentences.value_of, row.cells), strict=True)) for row in table.rows]
+    texts = {name for part in parts for name, usual in part["values"].items() if isinstance(usual, str)}
+    return [
+        [(name, _cell(cell, text=name in texts)) for name, cell in zip(columns, row.cells, strict=True)]
+        for row in table.rows
+    ]
+
+
+def _cell(cell: str, *, text: bool) -> Any:
+    value = sentences.value_of(cell)
+    return cell if text and not isinstance(value, str) else value
 
 
 def filled(made: Script, said: Sequence[Said], rows: Sequence[Given], name: str) -> Script:

@@ -122,8 +122,10 @@ class Records:
             raise Unknown(f"{sum(map(len, left))} written records could not be deleted; {told}")
 
     def _stays(self, writes: Sequence[Mapping[str, Any]], end: Done) -> bool:
-        if end.step < 0 or end.status in _GONE:
+        if end.step < 0:
             return False
+        if end.status in _GONE:  # as a wrong path is answered, too: the reading action can tell
+            return bool(self.write.read) and any(one["outcome"] == "ok" for one in writes)
         unnamed = end.no_value or (end.step < len(self.write.undo) - 1 and 200 <= end.status < 300)
         # One that is unnamed and unconfirmed has lost its answer, or is not there.
         return not unnamed or any(one["outcome"] == "ok" for one in writes)

@@ -326,7 +326,7 @@ def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Ho
     [
         (ExecResult("7\n8\n", "", 0), ""),
         (ExecResult("", "", PROCESS_1), "process 1 of home/notes-0 does the work itself"),
-        (ExecResult("", "no sh", 127), "the image of home/notes-0 lacks a shell, awk or grep"),
+        (ExecResult("", "no sh", 127), "the image of home/notes-0 lacks a shell, awk, grep or sort"),
     ],
 )
 def test_a_server_that_is_process_1_is_not_frozen(world: World, home: Home, answer: ExecResult, told: str) -> None:
