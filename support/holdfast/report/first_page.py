@@ -88,12 +88,14 @@ def render(
     answers: Sequence[Answers],
     used: Used,
     changes: Changes | None = None,
+    caveats: Sequence[str] = (),
 ) -> str:
     """What is added to the body of the report."""
     results = [*verdict.checks, *verdict.around]
     parts = [
         f'<p class="soft">{_text(_when(verdict.subjects, results))}</p><h1>{headline(verdict)}</h1>',
         *(f"<p>{_text(line)}.</p>" for line in verdict.lines()),
+        *(f"<p>Mind: {_text(one)}</p>" for one in caveats),
         f"<p>{' · '.join(_LINKS)}</p>",
         _section("What has changed since the last run", [_changed(changes, verdict)] if changes else []),
         _section("What is broken, and why", [_issue(one, promises) for one in issues(verdict, "failed")]),

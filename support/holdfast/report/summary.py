@@ -31,12 +31,15 @@ def post(text: str, address: str) -> str:
     return "" if answer.is_success else f"it answered with {answer.status_code}"
 
 
-def summary(verdict: Verdict, failures: Sequence[Failure], changes: Sequence[Change] = ()) -> str:
+def summary(
+    verdict: Verdict, failures: Sequence[Failure], changes: Sequence[Change] = (), caveats: Sequence[str] = ()
+) -> str:
     """The verdict, each issue with its cause, what was skipped, what has changed, and each outage."""
     lines = [f"**{headline(verdict)}**", "", *(f"{markdown(line)}." for line in verdict.lines())]
     red = [*issues(verdict, "failed"), *issues(verdict, "broken")]
     lines += ["", *(line for one in red for line in _issue(one))] if red else []
     lines += ["", *skipped] if (skipped := _skipped(verdict)) else []
+    lines += ["", *(f"- Mind: {markdown(one)}" for one in caveats)] if caveats else []
     if changes:
         several = len(verdict.subjects) > 1
         told = [f"{one.result.subject}: {one.words}" if several else one.words for one in changes]

@@ -14,6 +14,7 @@ from holdfast.clusters.sabotage import catalogue as sabotages_of
 from holdfast.clusters.systems import every
 from holdfast.report import first_page, folders, report
 from holdfast.report.catalogue_page import Breakage, Entry, render, write_page
+from holdfast.report.caveats import read_caveats
 from holdfast.report.changes import compare_and_keep
 from holdfast.report.chat import messages
 from holdfast.report.labels import bare_name_of, system_of
@@ -72,7 +73,8 @@ def conclude(run_dir: Path) -> Verdict:
     verdict = verdict_of(run_dir / "results")
     tell(run_dir, verdict)
     page = catalogue_page(verdict, run_dir.name)
-    told = summary(verdict, read_failures(run_dir / "results"), compare_and_keep(run_dir / "results").found)
+    results = run_dir / "results"
+    told = summary(verdict, read_failures(results), compare_and_keep(results).found, read_caveats(results))
     # The results of a plain `behave` have no folder of their own.
     for folder in {run_dir, folders.reports_dir() / "latest"} - {folders.reports_dir()}:
         write_page(folder / "catalogue.html", page)
@@ -103,7 +105,7 @@ def build_report(run_dir: Path, verdict: Verdict) -> Path:
     results = run_dir / "results"
     known = promises_in(results)
     measured = (read_failures(results), read_answers(results), read_use(run_dir))
-    page = first_page.render(verdict, known, *measured, compare_and_keep(results))
+    page = first_page.render(verdict, known, *measured, compare_and_keep(results), read_caveats(results))
     name = ", ".join(filter(None, verdict.subjects)) or "nothing was checked"
     return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=page)
 

@@ -25,6 +25,7 @@ from holdfast.report import folders as places
 from holdfast.report import junit, report
 from holdfast.report.attempts import red_results
 from holdfast.report.catalogue_page import write_page
+from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import messages, warning
 from holdfast.report.dead_workers import report_run
 from holdfast.report.labels import system_of
@@ -172,7 +173,7 @@ def report_again() -> int:
     steps = Steps()
     newest = report.newest_results()
     verdict = conclusion.conclude(newest.parent)
-    _tell(verdict, conclusion.build_report(newest.parent, verdict), steps)
+    _tell(verdict, newest.parent, conclusion.build_report(newest.parent, verdict), steps)
     return ExitCode.OK
 
 
@@ -200,7 +201,7 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
     verdict = conclusion.conclude(run_dir)
     with steps.step("building the report", usually_s=3):
         built = conclusion.build_report(run_dir, verdict)
-    _tell(verdict, built, steps)
+    _tell(verdict, run_dir, built, steps)
     return code
 
 
@@ -234,9 +235,9 @@ def _tell_unreadable(steps: Steps) -> None:
         steps.say(f"{why} Its scenarios are not counted.")
 
 
-def _tell(verdict: Verdict, built: Path, steps: Steps) -> None:
+def _tell(verdict: Verdict, run_dir: Path, built: Path, steps: Steps) -> None:
     _tell_unreadable(steps)
-    for line in verdict.lines():
+    for line in (*verdict.lines(), *(f"Mind: {one}" for one in read_caveats(run_dir / "results"))):
         steps.say(line)
     steps.say(f"report: {built}")
     steps.say(f"catalogue of promises: {built.with_name('catalogue.html')}")

@@ -25,6 +25,8 @@ def arrangement(system: Installation) -> Arrangement:
     for kind, objects in bodies.items():
         for body in (one for one in objects if system.owns(one["metadata"]["name"])):
             name = body["metadata"]["name"]
+            if kind == "configmaps" and not (body.get("data") or body.get("binaryData")):
+                continue  # no settings: a failover manager makes such ones for its locks
             settings = {"labels": body["metadata"].get("labels", {})}
             settings |= {part: body[part] for part in _CONTENTS if part in body}
             flat = dict(_flat("", settings))

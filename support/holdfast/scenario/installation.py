@@ -129,6 +129,11 @@ class Installation:
         """Whether a response names the pod that served it."""
         return False
 
+    @property
+    def is_website(self) -> bool:
+        """Whether releases and maintenance are those of the workloads that serve its website."""
+        return self.subject in self.profile.web
+
     def owns(self, name: str) -> bool:
         """Whether an object of its namespace belongs to it: others may live beside a single entry of a profile."""
         entries = self.profile.entries.values()

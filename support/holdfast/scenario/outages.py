@@ -35,14 +35,17 @@ def _outages(who: str, attempts: Sequence[Attempt], since: float) -> list[Outage
     between = list(_between_successes(attempts, since))
     if not tried or not between:
         return []
-    least, _ = longest = max(between)
-    others = [one for one in between if one is not longest and one[0] >= _NOTICED_S]
-    bounds = [(least, max(most for _, most in between)), *others]
+    longest, widest = max(between), max(between, key=lambda one: one[1])
+    # A request that hangs and then succeeds splits an outage: what lies within the widest bounds is no other one.
+    apart = (
+        one for one in between if one is widest or not widest[2] - widest[1] <= one[2] - one[1] <= one[2] <= widest[2]
+    )
+    bounds = [(longest[0], widest[1]), *(one[:2] for one in apart if one is not longest and one[0] >= _NOTICED_S)]
     return [Outage(who, least, most if most < inf else None, None, tried) for least, most in bounds]
 
 
-def _between_successes(attempts: Sequence[Attempt], since: float) -> Iterator[tuple[float, float]]:
-    """Lower and upper bound of each time without a success, counted as in holdfast.observer.downtime.
+def _between_successes(attempts: Sequence[Attempt], since: float) -> Iterator[tuple[float, float, float]]:
+    """Lower bound, upper bound and end of each time without a success, counted as in holdfast.observer.downtime.
 
     Here any success ends an outage: where every other request succeeds, the system is not down.
     """
@@ -51,13 +54,13 @@ def _between_successes(attempts: Sequence[Attempt], since: float) -> Iterator[tu
         if one.end < since:
             last_good = one.start
         elif one.ok:
-            yield _certain(failed), one.end - last_good
+            yield _certain(failed), one.end - last_good, one.end
             last_good, failed = one.start, []
         else:
             last_good = min(last_good, one.start)
             failed.append(one)
     if failed:
-        yield _certain(failed), inf
+        yield _certain(failed), inf, inf
 
 
 def _certain(failed: Sequence[Attempt]) -> float:

@@ -19,6 +19,11 @@ class GenericSystem(Installation):
 
     version_setting: ClassVar[str] = ""  # no variable passes a version to its pods
 
+    @property
+    def is_website(self) -> bool:
+        """Also in a team's own scenarios, which speak of the whole profile."""
+        return bool(self.profile.web and self.profile.site.workloads) or super().is_website
+
     def customers(self, doing: str) -> Traffic:
         if doing not in visitors.DOING:
             return super().customers(doing)

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
+from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.observer.ledger import LedgerVerdict, compare
 from holdfast.observer.verdicts import NEEDED
 from holdfast.report.attach import attach_text
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.world import World
 from holdfast.web.journeys.records import SHOWN_S
 from holdfast.web.journeys.repeated import Journeys
+
+_NAMED = 5  # wrong records whose {id} is told
 
 
 def read(incident: Incident) -> LedgerVerdict:
@@ -40,14 +43,38 @@ def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
 
 def demand_all_there(world: World) -> None:
     """Raises Broken unless the website eventually shows every acknowledged write exactly once."""
-    reason = "Something that was confirmed to a customer is missing, or there twice"
-    traffic, within = world.incident.traffic, SHOWN_S
+    traffic, within, seen = world.incident.traffic, SHOWN_S, list[LedgerVerdict]()
     if isinstance(traffic, Journeys):
         within = traffic.shown_s
-        blind = [one.write.sentence for one in traffic.records.values() if not one.shows_doubles]
-        world.remarks += [
-            f'A second copy of what "{one}" writes would not be found: search by {{id}}.' for one in blind
-        ]
-    there = is_all_there(traffic.needed_writes)
-    seen = world.eventually(lambda _: read(world.incident), there, within, reason, must_take_it=True)
-    attach_text("What was read back", str(seen))
+        for blind in (one.write.sentence for one in traffic.records.values() if not one.shows_doubles):
+            attach_caveat(
+                f'A second copy of what "{blind}" writes would not have been found: read it back by its {{id}}.'
+            )
+
+    def look(_: Deadline) -> LedgerVerdict:
+        seen[:] = [read(world.incident)]
+        return seen[0]
+
+    reason = "Something that was confirmed to a customer is missing, or there twice"
+    try:
+        world.eventually(look, is_all_there(traffic.needed_writes), within, reason, must_take_it=True)
+    except Broken as broken:
+        lines = [_headline(seen[0]), *str(broken).splitlines()[1:]]
+        if isinstance(traffic, Journeys):
+            wrong = [*seen[0].lost, *seen[0].duplicates, *seen[0].altered, *seen[0].phantom]
+            lines.insert(2, f"Look at:   {traffic.ids_of(wrong[:_NAMED])}")
+        raise Broken("\n".join(lines), broken.timeline) from broken
+    attach_text("What was read back", str(seen[0]))
+
+
+def _headline(seen: LedgerVerdict) -> str:
+    kinds = {
+        "missing": seen.lost,
+        "there twice": seen.duplicates,
+        "changed": seen.altered,
+        "there although refused": seen.phantom,
+    }
+    wrong = ", ".join(
+        f"{len(found)} {'is' if len(found) == 1 else 'are'} {how}" for how, found in kinds.items() if found
+    )
+    return f"{seen.confirmed} things were confirmed to customers, and {wrong}."

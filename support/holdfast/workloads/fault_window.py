@@ -92,7 +92,7 @@ def roll_back(world: World) -> float:
 
     Returns its start on the observer's clock; infinity when there is nothing to roll back.
     """
-    releases = rollout.open_releases(world) if world.subject in world.installation.profile.web else []
+    releases = rollout.open_releases(world) if world.installation.is_website else []
     if not releases or world.traffic.journal:
         return inf
     begun = world.traffic.run.mark("rollback")

@@ -86,16 +86,16 @@ class Rollout:
 def release(world: World, part: str = "") -> Release:
     """Rolls out the same application, or another workload, under another version.
 
-    If the scenario's subject is a website, all its workloads are restarted, backends first.
+    A website that only its profile describes has no version: all its workloads are restarted, backends first.
     """
     system = world.installation
-    if world.subject not in system.profile.web:
+    if system.version_setting and not system.is_website:
         change = {"env": [{"name": system.version_setting, "value": _NEW}]}
         return _roll_out(
             world, f"version {_NEW}", _template_patch(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part
         )
     anew = {"metadata": {"annotations": {_RELEASED: system.run}}}
-    *first, last = reversed(system.serving)
+    *first, last = [part] if part and not world.subject else reversed(system.serving)
     for part in first:
         world.things.put(_roll_out(world, "the same version", anew, part=part))
         demand_complete(world, _NEXT_S)
@@ -278,7 +278,7 @@ def released_parts(world: World) -> Sequence[str]:
     current, system = world.things.find(Release), world.installation
     if current is None:
         return []
-    return system.serving if current.works and world.subject in system.profile.web else [current.part]
+    return system.serving if current.works and system.is_website else [current.part]
 
 
 def under_way(world: World) -> list[str]:

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Broken, Unknown
+from holdfast.web.journeys import records
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
 from support.tests.journeys.shop import Asked, Told
 
@@ -176,3 +177,17 @@ def test_a_wrong_path_does_not_count_as_removal(lab: Lab) -> None:
     scenario.does("Ann", "orders 1 ring")
     (error,) = scenario.ends()
     assert (error.startswith("1 written records could not be deleted"), "status 404" in error) == (True, True), error
+
+
+@pytest.mark.parametrize("keeps", [True, False])
+def test_a_write_whose_answer_was_lost_is_removed_by_what_the_reading_action_keeps_or_told(
+    lab: Lab, monkeypatch: pytest.MonkeyPatch, *, keeps: bool
+) -> None:
+    caveats: list[str] = []
+    monkeypatch.setattr(records, "attach_caveat", caveats.append)
+    lost = changed(API, ORDERS, expect={"status": 200})  # it is stored, and answered otherwise
+    scenario = signed_in(lab, changed(lost, "sees the order", keep={"order": "$[0].id"} if keeps else None))
+    with pytest.raises(Broken):
+        scenario.does("Ann", "orders 1 ring")
+    assert (scenario.ends(), len(left(lab))) == ([], 1 if keeps else 2)
+    assert [one.partition(" of ")[0] for one in caveats] == ([] if keeps else ["Up to 1 records"])

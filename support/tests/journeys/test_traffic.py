@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
@@ -94,11 +96,15 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
     world, traffic = scenario.world, scenario.world.traffic
     traffic.needed_writes = 3
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"])
-    read_back.demand_all_there(world)
-    assert any("A second copy" in one for one in world.remarks) is remarked
-    lab.shop.orders.remove(*of(lab, 1))
-    with pytest.raises(Broken, match="acknowledged writes are missing: 1"):
+    with patch.object(read_back, "attach_caveat") as told:
         read_back.demand_all_there(world)
+    assert any("A second copy" in one.args[0] for one in told.call_args_list) is remarked
+    lab.shop.orders.remove(*of(lab, 1))
+    with pytest.raises(Broken, match="acknowledged writes are missing: 1") as red:
+        read_back.demand_all_there(world)
+    first, _, where, *_ = str(red.value).splitlines()
+    assert first.endswith("things were confirmed to customers, and 1 is missing.")
+    assert re.fullmatch(r"Look at: +writes-000001 is hf[0-9a-f]{8}000001\d{3}", where)
 
 
 @pytest.mark.parametrize("status", [0, 409, 503])

@@ -10,7 +10,12 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Broken
+from holdfast.observer.attempts import Attempt
+from holdfast.report.caveats import read_caveats
 from holdfast.report.outages import Outage, read_failures
+from holdfast.report.summary import summary
+from holdfast.report.verdict import Verdict
+from holdfast.scenario import outages
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.control import fake
@@ -75,3 +80,18 @@ def test_the_first_page_has_the_whole_wait_beside_the_time_after_the_return(tmp_
     (tmp_path / "x-result.json").write_text(json.dumps(told))
     found = [(one.what, one.outage.most) for one in read_failures(tmp_path)]
     assert found == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]
+
+
+def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -> None:
+    ends = {second: ("fail", second + 0.1) for second in range(2, 18)} | {10: ("ok", 18.5)}
+    made = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
+    assert [(one.least, one.most) for one in outages._outages("w", made, 1.5)] == [(6.9, 17.5)]
+
+
+def test_a_caveat_of_a_green_check_is_in_the_summary(tmp_path: Path) -> None:
+    (tmp_path / "a.json").write_text(json.dumps("Doubles were not seen."))
+    step = {"name": "Then all is there", "attachments": [{"name": "Caveat", "source": "a.json"}] * 2}
+    told = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}
+    (tmp_path / "x-result.json").write_text(json.dumps(told))
+    conclusion_text = summary(Verdict([]), [], [], read_caveats(tmp_path))
+    assert conclusion_text.count("- Mind: Doubles were not seen.") == 1

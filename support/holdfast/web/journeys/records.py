@@ -13,7 +13,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import Done
-from holdfast.report.attach import attach_text
+from holdfast.report.caveats import attach_caveat
 from holdfast.web.journeys import script
 from holdfast.web.journeys.customer import Customer, Session, wrong_answer
 from holdfast.web.journeys.script import Script, Step, Write
@@ -101,14 +101,11 @@ class Records:
         """
         needs, alike = sorted(script.used(self.write.undo)), dict[str, list[Mapping[str, Any]]]()
         by_own_name = not {"id", "prefix", *self._kept}.isdisjoint(needs)
-        for one in writes:
+        for one in writes if {"id", "prefix"} & set(needs) else self._named(writes, needs):
             if one["outcome"] == "ok" or (one["outcome"] == "info" and by_own_name):
                 values, cookies = one["session"]["values"], None if "prefix" in needs else one["session"].get("cookies")
                 alike.setdefault(repr([cookies, *map(values.get, needs)]), []).append(one)
         left = list(alike.values())
-        if {"id", "prefix"}.isdisjoint(needs) and (unsure := sum(one["outcome"] == "info" for one in writes)):
-            names = f"their {{id}} begins with {self.customer.shared.prefix}"
-            attach_text("Records that may be left", f"Up to {unsure}, whose answers were lost; {names}.")
         for at_once in (_REMOVED_AT_ONCE, 1):  # a website may refuse concurrent changes to one list
             ends = self._do(self.write.undo, [group[0]["session"] for group in left], at_once)
             failed = [(group, end) for group, end in zip(left, ends, strict=True) if self._stays(group, end)]
@@ -120,6 +117,28 @@ class Records:
         if failed:
             told = f"their names begin with {self.customer.shared.prefix}\n{_why(failed[0][1], self.write.undo)}"
             raise Unknown(f"{sum(map(len, left))} written records could not be deleted; {told}")
+
+    def _named(self, writes: Sequence[Mapping[str, Any]], needs: Sequence[str]) -> list[Mapping[str, Any]]:
+        """A write whose answer was lost gets what the reading action keeps of it. Tells of those that may stay."""
+        found, lost = (
+            [one for one in writes if one["outcome"] != "info"],
+            [one for one in writes if one["outcome"] == "info"],
+        )
+        by_id = bool(self.write.read) and self._kept.isdisjoint(script.used(self.write.read))
+        ends = self._do(self.write.read, [one["session"] for one in lost]) if by_id else [None] * len(lost)
+        staying = 0
+        for one, end in zip(lost, ends, strict=True):
+            values = one["session"]["values"] | (end.values if end and end.step < 0 and end.count else {})
+            if (kept := self._kept.intersection(needs)) and kept <= values.keys():
+                found.append({**one, "session": {**one["session"], "values": values}})
+            else:
+                staying += end is None or end.step < 0 or self._says_nothing(end)
+        if staying:
+            names = f"their {{id}} begins with {self.customer.shared.prefix}"
+            attach_caveat(
+                f'Up to {staying} records of "{self.write.sentence}" were left, as their answers were lost; {names}.'
+            )
+        return found
 
     def _stays(self, writes: Sequence[Mapping[str, Any]], end: Done) -> bool:
         if end.step < 0:

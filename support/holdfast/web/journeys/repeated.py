@@ -56,6 +56,12 @@ class Journeys(Traffic):
                 found.append((replace(one, probe=client, outcome=write["outcome"], checksum=_STORED, facts={}), write))
         return found
 
+    def ids_of(self, names: Sequence[str]) -> str:
+        """The {id} of each write that the ledger calls so."""
+        writes = (pair for number in self.records for pair in self.writes(number))
+        ids = {f"{one.probe}-{one.seq:06d}": write["session"]["values"].get("id") for one, write in writes}
+        return ", ".join(f"{name} is {ids[name]}" for name in names)
+
     def to_be_listed(self) -> list[Attempt]:
         return [attempt for number in self.records for attempt, _ in self.writes(number)]
 

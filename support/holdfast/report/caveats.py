@@ -1,0 +1,19 @@
+"""What a reader must know although a check is green; shown on the console, in the summary and on the first page."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from holdfast.report.attach import attach_json, read_attached
+from holdfast.report.verdict import last_told
+
+_NAME = "Caveat"
+
+
+def attach_caveat(sentence: str) -> None:
+    attach_json(_NAME, sentence)
+
+
+def read_caveats(results: Path) -> list[str]:
+    """Those of a run, each once."""
+    return list(dict.fromkeys(one for told in last_told(results) for one in read_attached(told, results, _NAME)))
