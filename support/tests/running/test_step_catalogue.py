@@ -25,10 +25,9 @@ def test_every_sentence_has_an_explanation_and_an_example() -> None:
         word = sentence.partition(" ")[0]
         assert word in ("Given", "When", "Then"), sentence
         assert len(about) >= 2, f"{sentence}: an explanation and an example"
-        if ":SiteAction}" in sentence:  # its words are a team's; support/tests/journeys has a profile with some
-            continue
         assert about[-1].startswith(f"    e.g. {word} "), sentence
-        assert ".feature:" in about[-1]
+        of_a_team = ":SiteAction}" in sentence or "that it uses" in sentence  # it names what a team's profile has
+        assert of_a_team or ".feature:" in about[-1]
         assert "<" not in about[-1].partition("(")[0], "an example has values, not names of columns"
     words = {entry[0].removesuffix(" is one of"): entry[1:] for entry in paragraphs if entry not in entries}
     assert words["Readable"] == ["    logs", "    settings"]
