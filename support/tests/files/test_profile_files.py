@@ -248,7 +248,7 @@ def test_many_entries_take_linear_time() -> None:
 
 def test_a_door_is_open_by_default_and_a_shut_one_is_named_in_the_words_of_its_docstring() -> None:
     shop = (project_dir() / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text()
-    assert loaded(shop.replace("  receipts: true\n", "")).lacking("own.receipts") == ""
+    assert ("platform_api" in shop, loaded(shop).lacking("own.platform_api")) == (False, "")
     told = loaded(shop.replace("  receipts: true", "  receipts: false")).lacking("own.receipts")
     assert told.startswith("runs only where receipts are filled in later")
     assert told.endswith("(profile key own.receipts)")

@@ -61,17 +61,17 @@ class Own(Section):
     """whether the reader may check tables and indexes with amcheck"""
     sales_metric: bool = True
     """whether `/metrics` has `shop_sales_confirmed_total`"""
-    drafts: bool = True
+    drafts: bool = False
     """whether baskets can be parked (`/api/pos/drafts/`)"""
-    jobs: bool = True
+    jobs: bool = False
     """whether valuations run as background jobs (`/api/jobs/`, tables `jobs` and `job_lines`)"""
-    receipts: bool = True
+    receipts: bool = False
     """whether receipts are filled in later (`/api/reports/day/`, tables `receipts` and `day_totals`)"""
-    gold_price: bool = True
+    gold_price: bool = False
     """whether the price of gold is recorded (`/api/pricing/gold/`, table `gold_prices`)"""
-    export: bool = True
+    export: bool = False
     """whether the stock can be exported (`/api/inventory/export/`)"""
-    web_sign_in: bool = True
+    web_sign_in: bool = False
     """whether a sign-in on the website is kept in the cache, and `/dashboard/` also answers in JSON"""
 
     @model_validator(mode="after")

@@ -5,15 +5,18 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from pydantic import ValidationError
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.clients.http import Answer
 from holdfast.profiles import load_profile
+from holdfast.profiles.files import file_of
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published
 from holdfast_examples.jewelry_shop.binding import health_pages, other_shops
 from holdfast_examples.jewelry_shop.binding.api import Person, Session
@@ -154,3 +157,13 @@ def test_plain_health_pages_must_tell_the_truth(pages: health_pages.HealthPages,
     found = "; ".join(health_pages.tells_the_truth(missing=missing).complaints(pages))
     assert words in found
     assert bool(found) == bool(words)
+
+
+def test_what_a_released_profile_left_out_is_still_skipped(tmp_path: Path) -> None:
+    whole = yaml.safe_load(file_of("jewelry-shop").read_text())
+    released = ("drafts", "jobs", "receipts", "gold_price", "export", "web_sign_in")
+    whole["own"] = {key: one for key, one in whole["own"].items() if key not in released}
+    (file := tmp_path / "mine.yaml").write_text(yaml.safe_dump(whole))
+    profile = load_profile(str(file))
+    assert [key for key in released if not profile.lacking(f"own.{key}")] == []
+    assert not profile.lacking("own.platform_api")
