@@ -2,21 +2,44 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+from math import inf
+
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.observer.ledger import LedgerVerdict, compare
 from holdfast.observer.verdicts import NEEDED
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
+from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.web.journeys.records import SHOWN_S
 from holdfast.web.journeys.repeated import Journeys
+from holdfast.workloads import fault_window
 
 _NAMED = 5  # wrong records whose {id} is told
 
 
-def read(incident: Incident) -> LedgerVerdict:
+@dataclass(frozen=True, slots=True)
+class _Change:
+    """A release, a hung pod or maintenance under traffic: a fault that is no incident."""
+
+    world: World
+    traffic: Traffic
+
+    @property
+    def fault(self) -> float:
+        return min(self.traffic.run.marks.values(), default=inf)
+
+    def stop_all(self) -> None:
+        if self.traffic.journal is None:
+            self.traffic.settle(fault_window.await_end(self.world), self.world.suite.limits.settle, lambda: True)
+        self.traffic.stop_all()
+
+
+def read(incident: Incident | _Change) -> LedgerVerdict:
     """Compares acknowledged writes with what the website shows. Raises Unknown when there was no write traffic."""
     traffic = incident.traffic
     incident.stop_all()
@@ -43,7 +66,10 @@ def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
 
 def demand_all_there(world: World) -> None:
     """Raises Broken unless the website eventually shows every acknowledged write exactly once."""
-    traffic, within, seen = world.incident.traffic, SHOWN_S, list[LedgerVerdict]()
+    made = world.things.find(Injector)
+    changed = made and made.struck and not world.find_incident(Incident)
+    incident = _Change(world, world.traffic) if changed else world.incident
+    traffic, within, seen = incident.traffic, SHOWN_S, list[LedgerVerdict]()
     if isinstance(traffic, Journeys):
         within = traffic.shown_s
         for blind in (one.write.sentence for one in traffic.records.values() if not one.shows_doubles):
@@ -52,7 +78,7 @@ def demand_all_there(world: World) -> None:
             )
 
     def look(_: Deadline) -> LedgerVerdict:
-        seen[:] = [read(world.incident)]
+        seen[:] = [read(incident)]
         return seen[0]
 
     reason = "Something that was confirmed to a customer is missing, or there twice"

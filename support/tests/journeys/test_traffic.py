@@ -11,6 +11,7 @@ import pytest
 
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.observer.ledger import LedgerVerdict
+from holdfast.scenario.fault_injection import Injector
 from holdfast.web import read_back
 from support.tests.controls.control import fake
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
@@ -105,6 +106,22 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
     first, _, where, *_ = str(red.value).splitlines()
     assert first.endswith("things were confirmed to customers, and 1 is missing.")
     assert re.fullmatch(r"Look at: +writes-000001 is hf[0-9a-f]{8}000001\d{3}", where)
+
+
+def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> None:
+    scenario = going(lab, API)
+    scenario.served()
+    world = scenario.world
+    world.traffic.needed_writes = 3
+    world.traffic.stop()
+    with pytest.raises(Unknown, match="nothing was broken yet"):
+        read_back.demand_all_there(world)
+    nothing: Any = None
+    world.things.put(Injector(world, nothing, nothing, {}, {}, struck=True))
+    read_back.demand_all_there(world)
+    lab.shop.orders.remove(*of(lab, 1))
+    with pytest.raises(Broken, match="1 is missing"):
+        read_back.demand_all_there(world)
 
 
 @pytest.mark.parametrize("status", [0, 409, 503])
