@@ -56,7 +56,7 @@ Feature: Orders
       Then each of these requests is refused because it contains a mistake
       And nothing stored has changed
 
-  Rule: The same holds for any product that the store has
+  Rule: An order for an existing product costs its price, and takes only what is in stock
 
     Background:
       Given a product is in stock

@@ -94,7 +94,7 @@ def test_the_examples_of_the_manual_and_the_readme_pass_beside_a_team_s_own_step
     (made / "steps/robot_steps.py").write_text(OWN_STEP)
     code, told = holdfast(made, "test", "--dry-run")
     assert (code, "All sentences exist." in told) == (0, True), told
-    assert "The website outlives a crash of what it depends on" in told
+    assert "The website works again after its database or cache has crashed" in told
 
 
 def test_a_dry_run_tells_each_step_that_could_not_be_done(made: Path) -> None:
