@@ -92,9 +92,13 @@ class Lacks(Section):
 
 
 class Allow(Section):
-    """Permits what is refused by default because data could be lost, with the reason why that is acceptable here."""
+    """Permits what is refused by default, each with the reason why that is acceptable here."""
 
     data_loss: str = ""
     """why a primary may be stopped although writes can be lost with it that were confirmed"""
+    node_agent: str = ""
+    """why a privileged pod may run on a node during a fault, to freeze a container or to drop a pod's packets"""
+    drain: str = ""
+    """why a drain may evict the pods of other teams, too; without it only the profile's pods are evicted"""
 
     _are_consents = field_validator("*", mode="before")(consent)

@@ -21,6 +21,8 @@ _STOP_S = 1  # between the request to end and the end
 # Raising a limit, or protecting a process from the lack of memory, needs a capability that the engine may lack.
 _MODEST = {"Ulimits": [{"Name": name, "Soft": 1024, "Hard": 1024} for name in ("nofile", "nproc")], "OomScoreAdj": 1000}
 _DONE = (200, 201, 204, 304)  # the last: it is so already
+# Podman cleans up after a container has stopped, and answers 500 if the platform has started it again by then.
+_STARTED_AGAIN = "is running or paused, refusing to clean up"
 _ENGINE = "http://engine/v1.41"
 # Scenarios look at every engine several times a second; each look as a command of its own would fill a processor.
 _READER = r"""while read -r url; do curl -s --unix-socket "$1" -w ' %{http_code}' "$url"; printf '\0'; done"""
@@ -97,11 +99,18 @@ class Engines:
 
     def stop(self, one: Container) -> None:
         """As somebody would who works on the server."""
-        self._ask(one.server, "POST", f"/containers/{one.id}/stop?t={_STOP_S}")
+        self._stop(one, _STOP_S)
 
     def kill(self, one: Container) -> None:
         """Without notice. Not by `kill`: that waits to see it ended, and for ever if the repair was quicker."""
-        self._ask(one.server, "POST", f"/containers/{one.id}/stop?t=0")
+        self._stop(one, 0)
+
+    def _stop(self, one: Container, grace: int) -> None:
+        try:
+            self._ask(one.server, "POST", f"/containers/{one.id}/stop?t={grace}")
+        except Unknown as error:
+            if _STARTED_AGAIN not in str(error):
+                raise
 
     def delete(self, one: Container) -> None:
         """Whether it runs or not; its volumes stay."""
