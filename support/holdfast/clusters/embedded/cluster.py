@@ -167,6 +167,11 @@ class Cluster:
         self._in(node, "kubeadm", "join", "--config", "/etc/kubernetes/join.yaml", *flags)
         self._proxy(node)
 
+    def label_zones(self) -> None:
+        """Puts each node into a zone of its own, as a cloud provider would; once all are registered."""
+        for node in self.machines.nodes:
+            self.kubectl("label", "--overwrite", "node", node.name, f"topology.kubernetes.io/zone={node.zone}")
+
     def grant(self) -> None:
         """Applies the nodes' RBAC; before the add-ons, which reach the API server through kube-proxy."""
         self.kubectl("apply", "--server-side", "-f", str(HERE / "manifests" / "rights.yaml"))

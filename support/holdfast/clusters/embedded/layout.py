@@ -39,6 +39,10 @@ class Node:
         # .1 is the host's end of the bridge; the nodes begin at .11.
         return f"198.18.0.{10 + self.number}"
 
+    @property
+    def zone(self) -> str:
+        return f"zone-{self.number}"
+
 
 @dataclass(frozen=True)
 class Folders:

@@ -166,6 +166,7 @@ class EmbeddedProvider:
                 cluster.add_ons(route, self._own_add_ons())
         with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
             cluster.wait_until_ready(since=0.0 if machines_ran else started)
+            cluster.label_zones()
         if again and not same and platform_images.has_metrics(self.folders):
             with self.steps.step("waiting for the first metrics", usually_s=25):
                 cluster.wait_for_metrics()
