@@ -34,3 +34,5 @@ requirements:
    tests: support/tests/running/test_in_cluster.py}
 - {id: HF-13, title: "Whoever wants to know a result learns it without opening the report: a summary for a pull request, a web address that is called, a history of runs.", source: "persys-cloud (notifications, dashboards)",
    tests: support/tests/evidence/test_summary.py}
+- {id: HF-14, title: "When a page or a metric says that real customers suffer, or cannot be read, every fault ends within five seconds, nothing more is broken, and the report says so.",
+   source: "teams that test beside real customers", tests: support/tests/stopping/test_stopped_runs.py}

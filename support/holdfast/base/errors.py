@@ -23,6 +23,7 @@ class ExitCode(IntEnum):
     NOTHING_RUN = 19
     BUILD_FAILED = 20  # a registry is away or a build step ended with an error
     PLATFORM_FAILED = 21  # the platform did not become ready
+    STOPPED = 22  # a stop condition of the profile has tripped, or could not be read
     INTERRUPTED = 130  # 128 + SIGINT, as shells report it
     UNREAD = 141  # 128 + SIGPIPE
 

@@ -14,6 +14,7 @@ from holdfast.faults import intents
 from holdfast.faults.guards import Guards, Reach
 from holdfast.faults.intents import ByItself, ByPatch, Intent, Remedy
 from holdfast.faults.proof import FaultFailed
+from holdfast.faults.stop import StopWatch
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
@@ -25,7 +26,11 @@ _AT_ONCE_S = 1.0  # seconds in which most faults are injected
 
 
 class Fault(Protocol):
-    """One kind of fault. Every call has a timeout."""
+    """One kind of fault. Every call has a timeout.
+
+    A stop condition calls `revert` from another thread, also during `inject`. A fault that this cannot end says why in
+    an attribute `unstoppable`.
+    """
 
     @property
     def kind(self) -> str:
@@ -129,9 +134,10 @@ class FaultRunner:
         image: str = OWN_IMAGE,
         *,
         in_worker: bool = False,
+        stop: StopWatch | None = None,
     ) -> None:
         """`in_worker`: other workers of the run may have faults open in other namespaces."""
-        self._in_worker = in_worker
+        self._in_worker, self._stop = in_worker, stop or StopWatch()
         self._cluster, self._guards, self._run, self._image = cluster, guards, run, image
         self._demand_life = check_lease
         self._numbers = itertools.count(1)
@@ -152,9 +158,10 @@ class FaultRunner:
         """Checks the guards, records the intent, injects, and verifies the fault within `within` seconds.
 
         `alongside` allows a fault while another of this run is open. Raises Refusal or Skipped before any harm;
-        ApiError or FaultFailed afterwards, with the fault already reverted.
+        ApiError, FaultFailed or Stopped afterwards, with the fault already reverted.
         """
         self._demand_life()
+        self._stop.before(fault)
         self._guards.check(fault.namespace, fault.rights(), alongside=alongside, reach=reach_of(fault))
         try:
             original = fault.precheck(self._cluster)
@@ -179,18 +186,22 @@ class FaultRunner:
         try:
             for marker in marking:
                 marker.mark(marks[0])  # no verdict is possible without this mark, so a failure aborts the fault
-            with self._unless_reverted(fault):
-                fault.inject(self._cluster)
-            _mark(marking, marks[1])
-            took = SYSTEM_CLOCK.now() - begun
-            # A patch has no timer of its own and lasts from now, so the janitor would revert it too early.
-            if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
-                intents.postpone(self._cluster, intent, took)
-            _refuse_reverted(self._undone(fault))  # then there is no proof to wait for
-            with self._unless_reverted(fault):
-                proof = fault.verify_injected(self._cluster, within)
-        except BaseException:
+            with self._stop.injecting(fault, self._cluster) as cluster:
+                with self._unless_reverted(fault):
+                    fault.inject(cluster)
+                self._stop.injected(fault)
+                _mark(marking, marks[1])
+                took = SYSTEM_CLOCK.now() - begun
+                # A patch has no timer of its own and lasts from now, so the janitor would revert it too early.
+                if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
+                    intents.postpone(self._cluster, intent, took)
+                _refuse_reverted(self._undone(fault))  # then there is no proof to wait for
+                with self._unless_reverted(fault):
+                    proof = fault.verify_injected(cluster, within)
+        except BaseException as error:
             self._undo(fault, intent.name)
+            if isinstance(error, Exception):
+                self._stop.demand(although_cleaning=True)
             raise
         injection = Injection(fault, intent.name, original, proof, *marks, until=begun + fault.seconds)
         self.open.append(injection)
@@ -199,7 +210,8 @@ class FaultRunner:
     def demand_effect(self) -> None:
         """Raises Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
         for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
-            _refuse_reverted(self._undone(injection.fault))
+            if (names := self._undone(injection.fault)) and not self._stop.tripped:
+                _refuse_reverted(names)
 
     @contextlib.contextmanager
     def _unless_reverted(self, fault: Fault) -> Iterator[None]:
@@ -221,7 +233,7 @@ class FaultRunner:
 
     def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
         """Reverts a fault, verifies that, and deletes its intent. Returns the evidence."""
-        injection.fault.revert(self._cluster)
+        self._stop.revert(injection.fault, self._cluster)
         proof = injection.fault.verify_reverted(self._cluster, within)
         _mark(marking, injection.ended)
         intents.remove(self._cluster, injection.intent)
@@ -239,7 +251,7 @@ class FaultRunner:
     def _undo(self, fault: Fault, intent: str) -> None:
         """After a failed injection: best effort now; the intent stays for the janitor when even that fails."""
         with contextlib.suppress(Exception):
-            fault.revert(self._cluster)
+            self._stop.revert(fault, self._cluster)
             intents.remove(self._cluster, intent)
 
 

@@ -126,6 +126,7 @@ class ClusterPowerOff:
     seconds: float
     namespace: str = field(default="", init=False)
     kind: str = field(default="cluster-power-off", init=False)
+    unstoppable = "without any node, no observer is left to read the conditions"
     _machines: list[str] = field(default_factory=list, init=False)
 
     @property

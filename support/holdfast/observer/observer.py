@@ -115,6 +115,12 @@ class Observer:
         """Nodes with a ready agent; those of the control plane, which no fault hits, come first."""
         return self._in_order(self._pods())
 
+    def agents(self) -> list[Agent]:
+        """The ready agents, in the order of `nodes`. Raises ObserverError when there is none."""
+        if not (pods := self._pods()):
+            raise ObserverError("no agent of the observer is ready on any node")
+        return [Agent(self._cluster, node, pods[node], forwarded=self._forwarded) for node in self._in_order(pods)]
+
     def ask_http(
         self,
         url: str,
@@ -267,6 +273,10 @@ class Agent:
         """One exchange of JSON. Raises ObserverError."""
         told: dict[str, Any] = json.loads(self._send(method, path, body, within))
         return told
+
+    def http(self, question: Mapping[str, Any], within: float) -> HttpAnswer:
+        """One HTTP request from this agent's node. Raises ObserverError."""
+        return _http_answer(self.call("POST", "ask", {**question, "kind": "http", "within": within}, within + _PROXY_S))
 
     def lines(self, run: str, start: int, within: float) -> bytes:
         """Lines of a run from a byte on. Raises ObserverError."""

@@ -14,6 +14,7 @@ from holdfast.profiles.differences import Allow, ChangedLimit, KnownDefect, Lack
 from holdfast.profiles.observer import Source
 from holdfast.profiles.section import Plugged
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
+from holdfast.profiles.stop import StopCondition
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, StoreSection
 from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web as Web
@@ -155,6 +156,8 @@ class Profile(_Stores):
     """what may not be done here, each with the reason"""
     allow: Allow = Allow()
     """what is never done elsewhere, each with the reason"""
+    stop_when: dict[str, StopCondition] = {}
+    """pages and Prometheus queries, each under a name, that end every fault of the run when they turn bad"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""
     shares_nothing: bool | None = None

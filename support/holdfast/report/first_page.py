@@ -69,6 +69,7 @@ _TOO_SLOW = re.compile(r"Seen: +the settings allow ")  # as RecoveryBudget.cause
 _HOW = "From the failure on, an observer inside the cluster tried again and again, whatever the answer."
 _TIMED = """Measured inside the cluster, each request from the moment at which it was to begin. Customers come at a pace
 of their own: the number a second is no limit of the system, unless some are turned away."""
+_STOPPED = "A stop condition has stopped the run"
 _MIB = 2**20  # bytes
 
 
@@ -117,9 +118,9 @@ def headline(verdict: Verdict) -> str:
     """The whole run in one sentence."""
     for state in ("broken", "not known"):
         if bad := [one.standing for one in verdict.judged if one.state == state]:
-            return tally(bad)
+            return f"{_STOPPED}; {tally(bad)}" if verdict.stops else tally(bad)
     if verdict.around:
-        return "No promise is broken, but something else went wrong"
+        return _STOPPED if verdict.stops else "No promise is broken, but something else went wrong"
     # A user's own scenarios that were not chosen are in no result.
     if verdict.count("kept") == len(verdict.judged) > 0 and not any(one.own for one in verdict.checks):
         return "Every promise is kept"

@@ -207,7 +207,8 @@ def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]
 def _first_trouble(scenario: Any) -> Outcome | None:
     """Of the red steps the first that broke a promise, else the first; with a line for each of the others."""
     red = sorted(filter(None, map(_trouble, scenario.all_steps)), key=lambda one: one.status != FAILED)
-    return _with(red[0], [f"Also:      {one.message.splitlines()[0]}" for one in red[1:]]) if red else None
+    others = [one for one in red[1:] if one.error is None or one.error is not red[0].error]
+    return _with(red[0], [f"Also:      {one.message.splitlines()[0]}" for one in others]) if red else None
 
 
 def _trouble(step: Any) -> Outcome | None:

@@ -16,6 +16,8 @@ from typing import Any, Literal
 
 from allure_commons.utils import md5
 
+from holdfast.base.stops import STOPPED
+
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
 WHOLE_RUN = "needs a whole run"
 RED = ("failed", "broken")  # statuses of results
@@ -174,11 +176,17 @@ class Verdict:
         """Of whom it speaks."""
         return list(dict.fromkeys(one.subject for one in self.judged))
 
+    @property
+    def stops(self) -> list[str]:
+        """What has stopped the run and how its faults were ended, for each scenario that was under way."""
+        told = (one.first_line for one in (*self.checks, *self.around) if one.message.startswith(STOPPED))
+        return list(dict.fromkeys(one.removeprefix("Not judged: ").removesuffix(".") for one in told))
+
     def lines(self) -> list[str]:
-        """The result in words, the same on the console and in the report: a line for each subject."""
+        """The result in words, the same on the console and in the report: a line for each subject, and for a stop."""
         if len(self.subjects) > 1:
             parts = {name: Verdict([one for one in self.judged if one.subject == name]) for name in self.subjects}
-            return [f"{name}: {part.lines()[0]}" for name, part in parts.items()]
+            return [*(f"{name}: {part.lines()[0]}" for name, part in parts.items()), *self.stops]
         checks = self.checks
         quick = bool(checks) and all(one.quick for one in checks)
         green = sum(one.status == "passed" for one in checks)
@@ -186,7 +194,7 @@ class Verdict:
         ran = f"{green} of {len(checks)} {'quick ' if quick else ''}{word} green"
         # Quick checks keep few promises whole: how many says nothing of the platform.
         told = tally([one.standing for one in self.judged if not (quick and one.standing == "is kept")])
-        return ["; ".join(filter(None, [ran, told]))]
+        return ["; ".join(filter(None, [ran, told])), *self.stops]
 
 
 def tally(standings: Sequence[str]) -> str:
@@ -272,7 +280,7 @@ def result_of(told: Mapping[str, Any]) -> Result:
         feature=str(filed.get("feature", "")),
         agreed=dict(_AGREED.findall(str(told.get("description", "")))),
         history=str(told.get("historyId", "")),
-        apart=_apart(told.get("steps", ())),
+        apart={} if message.startswith(STOPPED) else _apart(told.get("steps", ())),
     )
 
 

@@ -4,23 +4,28 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
+from holdfast.base.stops import StopNote
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults import history, janitor
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.lease import RunLease
+from holdfast.faults.stop import StopWatch
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.rollouts import why_not_released
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, PUBLIC_IMAGE, Source
 from holdfast.report.attach import attach_text
+from holdfast.report.chat import warning
+from holdfast.report.folders import results_dir
+from holdfast.scenario.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession
 
 IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster
@@ -74,8 +79,25 @@ def install_observer(cluster: Cluster, source: Source, limits: Limits, run: str)
     return observer
 
 
+def stop_watch(
+    cluster: Cluster, profile: Profile, profiles: Iterable[Profile], observer: Callable[[], Observer]
+) -> StopWatch:
+    """The watch over the faults of one of a run's profiles: the conditions of any of them stop all."""
+    if not any(one.stop_when for one in profiles):
+        return StopWatch()
+    conditions = StopConditions(profile, cluster, observer) if profile.stop_when else None
+    return StopWatch(StopNote(results_dir()), conditions, warning.note)
+
+
 def open_fault_session(
-    cluster: Cluster, profile: Profile, limits: Limits, run: str, *, machines: bool = False, in_worker: bool = False
+    cluster: Cluster,
+    profile: Profile,
+    limits: Limits,
+    run: str,
+    *,
+    machines: bool = False,
+    in_worker: bool = False,
+    stop: StopWatch | None = None,
 ) -> FaultSession:
     """The guards of the place first, then the janitor, then the life sign; only after that can anything be broken.
 
@@ -90,7 +112,8 @@ def open_fault_session(
     lease.acquire()
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.remember(cluster, "nothing yet", None, run)
-    runner = FaultRunner(cluster, guards, run, lease.demand, profile.observer.image or OWN_IMAGE, in_worker=in_worker)
+    image = profile.observer.image or OWN_IMAGE
+    runner = FaultRunner(cluster, guards, run, lease.demand, image, in_worker=in_worker, stop=stop)
     return LeasedFaultSession(cluster, runner, lease)
 
 

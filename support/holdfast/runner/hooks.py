@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import Refusal
-from holdfast.runner import lifecycle, needs, rerun, shared_faults
+from holdfast.runner import lifecycle, needs, rerun, shared_faults, stopping
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.workspace import refuse_foreign_start
 
@@ -61,4 +61,5 @@ def after_step(context: Any, step: Any) -> None:
 def after_scenario(context: Any, scenario: Any) -> None:
     """Evidence, clean-up, invariants; what is wrong there fails the scenario."""
     if "world" in context:
-        lifecycle.finish(context.world, failed=scenario.status.has_failed(), abort=context.abort)
+        with stopping.watch_ended_after(scenario, context.world.suite.stop):
+            lifecycle.finish(context.world, failed=scenario.status.has_failed(), abort=context.abort)

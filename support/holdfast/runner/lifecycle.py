@@ -23,6 +23,7 @@ from holdfast.clusters import bring_up, choice, optional, systems
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.choice import Choice
 from holdfast.clusters.existing import EXISTING
+from holdfast.faults.stop import StopWatch
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
@@ -36,7 +37,7 @@ from holdfast.report.outages import attach_observed
 from holdfast.report.report import write_environment
 from holdfast.runner import order, provision, rbac
 from holdfast.runner.agreed_limits import known_defects
-from holdfast.runner.equipment import install_observer, open_fault_session, source_of_pods
+from holdfast.runner.equipment import install_observer, open_fault_session, source_of_pods, stop_watch
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.installations import installation_for
 from holdfast.runner.needs import Needs
@@ -91,8 +92,9 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     suites, tags = {}, _tags_by_profile(features, profiles, config)
     for name, chosen in tags.items():
         profile = _usable(profiles[name], cluster, where.platform, chosen).model_copy(update={"observer": source})
-        faults = _faults(cluster, profile, limits, settings, where.platform)
-        suites[name] = Suite(settings, profile, cluster, where.platform, limits, observer, faults)
+        watch = stop_watch(cluster, profile, [profiles[one] for one in tags], observer)
+        faults = _faults(cluster, profile, limits, settings, where.platform, watch)
+        suites[name] = Suite(settings, profile, cluster, where.platform, limits, observer, faults, stop=watch)
     provision.catch_up([one for chosen in tags.values() for one in chosen], list(tags), cluster, where.platform)
     config.reporters.append(NothingRunGuard(config))
     write_environment(results_dir(), describe(suites, where))
@@ -128,6 +130,9 @@ def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
 
 def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
     """A new world for a scenario, which speaks of this entry of the profile or of the whole platform."""
+    suite.stop.close()  # an environment.py of release 0.1 has not
+    if tags & {"disruptive", "destructive"}:
+        suite.stop.refuse_after_stop()
     first = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
     # Worker and number: two scenarios of one promise, also at the same time, never share a name.
     name = f"{first}w{suite.settings.worker}n{next(_NUMBERS)}"
@@ -181,11 +186,13 @@ def _keep_durations(world: World, abort: Callable[[str], object]) -> None:
 
 
 def _finish(world: World, *, failed: bool) -> None:
+    world.suite.stop.let_clean_up()
     if failed:
         _collect(world)
     keep = world.suite.settings.keep
     done = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
-    _tell_outages(world)
+    if not world.suite.stop.tripped:  # a fault that was cut short says nothing of how long customers wait
+        _tell_outages(world)
     changes = world.suite.cluster.mutations[world.changes_before :]
     if changes:
         attach_text("What the suite changed in the cluster", "\n".join(changes))
@@ -198,6 +205,7 @@ def _finish(world: World, *, failed: bool) -> None:
     also_checked(promise for promise, kept in world.invariants.items() if not (kept and red))
     world.suite.check_lease()
     raise_first(done)
+    world.suite.stop.demand(although_cleaning=True)
     if world.contradiction and not failed:
         raise Unknown(world.contradiction)
 
@@ -248,11 +256,16 @@ def _usable(profile: Profile, cluster: Cluster, platform: ClusterProvider, chose
 
 
 def _faults(
-    cluster: Cluster, profile: Profile, limits: Limits, settings: Settings, platform: ClusterProvider
+    cluster: Cluster,
+    profile: Profile,
+    limits: Limits,
+    settings: Settings,
+    platform: ClusterProvider,
+    watch: StopWatch | None = None,
 ) -> Lazy[FaultSession]:
     def opened() -> FaultSession:
         how = {"machines": platform.node_faults is not None, "in_worker": bool(settings.worker)}
-        desk = open_fault_session(cluster, profile, limits, settings.run, **how)
+        desk = open_fault_session(cluster, profile, limits, settings.run, stop=watch, **how)
         where = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
         with contextlib.suppress(OSError):  # the desk must reach whoever releases it
             warning.note(f"Faults begin: run {settings.run} breaks things on purpose {where}. holdfast halt stops it.")

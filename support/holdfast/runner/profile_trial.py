@@ -19,8 +19,10 @@ from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.actions import placeholders
+from holdfast.report.redaction import redact
 from holdfast.runner.equipment import source_of_pods
 from holdfast.runner.profile_check import Checked
+from holdfast.scenario.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
 from holdfast.stores.store import LOOK_S, store_of
@@ -49,7 +51,26 @@ def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) 
 
 
 def tried(checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str) -> Checked:
-    """With what each store and website of the profile has answered."""
+    """With what each store, website and stop condition of the profile has answered."""
+    return _with_stop_conditions(_with_subjects(checked, cluster, platform, observer), cluster, observer)
+
+
+def _with_stop_conditions(checked: Checked, cluster: Cluster, observer: Observer | str) -> Checked:
+    if checked.profile is None or not checked.profile.stop_when:
+        return checked
+    if isinstance(observer, str) or checked.asleep:
+        why = "it is asleep" if checked.asleep else observer
+        return replace(checked, tried=[*checked.tried, f"The stop conditions were not tried: {why}."])
+    readings = StopConditions(checked.profile, cluster, lambda: observer).tried()
+    wrong = [
+        redact(f"stop_when: {one}, so a run would break nothing\n    {one.detail}") for one in readings if one.trips
+    ]
+    well = [f"  {one}" for one in readings if not one.trips]
+    lines = [f"Stop conditions that would let a run go on, read from the namespace {NAMESPACE}:", *well] if well else []
+    return replace(checked, differences=[*checked.differences, *wrong], tried=[*checked.tried, *lines])
+
+
+def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider, observer: Observer | str) -> Checked:
     profile = checked.profile
     web = profile.web.items() if profile else ()
     sites = [name for name, site in web if site.actions or (profile and "web" in profile.promises)]

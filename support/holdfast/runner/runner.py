@@ -23,11 +23,12 @@ from holdfast.base.feature_files import read
 from holdfast.base.interrupts import end_with_caller
 from holdfast.base.limits import Limits
 from holdfast.base.paths import shipped_dir, workspace_dir
+from holdfast.base.stops import StopNote
 from holdfast.clusters import choice
 from holdfast.profiles import load_profile, profile_names
 from holdfast.report import junit
 from holdfast.report.console import print_anything
-from holdfast.report.folders import refuse_unwritable
+from holdfast.report.folders import refuse_unwritable, results_dir
 from holdfast.runner import shared_faults, workspace
 from holdfast.runner.order import is_chosen
 from holdfast.runner.reading import mistakes, selection
@@ -167,6 +168,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         leave_out(self.features, self.config)
+        StopNote(results_dir()).remove()
         if self._is_ours():
             self._refuse_unknown_sentences()
         reporters = self.config.reporters
@@ -233,8 +235,13 @@ def _is_due(scenario: Any) -> bool:
 
 
 def exit_code(features: Iterable[Any]) -> ExitCode:
-    """How a red run ends: with a refusal's own code when that refusal was its only trouble, else PROMISE_BROKEN."""
+    """How a red run ends: with a refusal's own code when that refusal was its only trouble, else PROMISE_BROKEN.
+
+    A stop condition comes before all else.
+    """
     codes = {code for feature in features for code in _codes(feature)}
+    if ExitCode.STOPPED in codes:
+        return ExitCode.STOPPED
     return ExitCode(codes.pop()) if len(codes) == 1 else ExitCode.PROMISE_BROKEN
 
 

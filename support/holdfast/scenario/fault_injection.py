@@ -15,6 +15,7 @@ from holdfast.faults import history
 from holdfast.faults.base import Fault, FaultRunner, Injection, Marker
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
+from holdfast.faults.stop import Stopped
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
 from holdfast.scenario.cordons import refuse_cordoned
@@ -77,8 +78,8 @@ class Injector:
             injection = self.runner.inject(
                 fault, runs, within=self.world.suite.limits.fault_effect, alongside=alongside or bool(self.open)
             )
-        except (Refusal, Skipped):  # refused before anything was touched
-            self.struck = struck_before
+        except (Refusal, Skipped) as error:  # refused before anything was touched, unless it was stopped midway
+            self.struck = struck_before or (isinstance(error, Stopped) and self.world.suite.stop.struck)
             raise
         self.open.append(injection)
         attach_text("Proof of the fault", injection.proof)

@@ -12,6 +12,7 @@ from holdfast.base.settings import Settings
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clusters.base import ClusterProvider
 from holdfast.faults.base import FaultRunner
+from holdfast.faults.stop import StopWatch
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
@@ -108,9 +109,11 @@ class Suite:
     once: Once = field(default_factory=Once)
     # Entry of the profile, or "" -> how it was set up when the first scenario about it began.
     set_up: dict[str, str] = field(default_factory=dict)
+    stop: StopWatch = field(default_factory=StopWatch)
 
     def check_lease(self) -> None:
-        """Raises Refusal once the Lease is lost: later observations prove nothing."""
+        """Raises Refusal once the Lease is lost or a stop condition has tripped: later observations prove nothing."""
+        self.stop.demand()
         if self.faults.made:
             self.faults.made.check_lease()
 

@@ -15,8 +15,8 @@ _MEMORY = Path("/dev/shm")  # noqa: S108 (a key must be a file to be loaded, and
 
 
 def calling(told: Tls) -> ssl.SSLContext:
-    """A client context. Without a CA any certificate is accepted: that measures availability, not identity."""
-    return _calling(told.get("certificate", ""), told.get("key", ""), told.get("authority", ""))
+    """A client context. Without a CA, or `public` for those of the image, any certificate is accepted."""
+    return _calling(told.get("certificate", ""), told.get("key", ""), told.get("authority", ""), "public" in told)
 
 
 def serving(told: Tls) -> ssl.SSLContext:
@@ -39,10 +39,12 @@ def _file(certificate: str, key: str) -> IO[str]:
 
 
 @lru_cache(_KEPT)
-def _calling(certificate: str, key: str, authority: str) -> ssl.SSLContext:
+def _calling(certificate: str, key: str, authority: str, public: bool) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     if authority:
         context.load_verify_locations(cadata=authority)
+    elif public:
+        context.load_default_certs()
     else:
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     return _showing(context, certificate, key) if certificate else context

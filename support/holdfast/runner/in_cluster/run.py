@@ -20,6 +20,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import cache_dir, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import new_run, settings_from
+from holdfast.base.stops import StopNote
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
 from holdfast.clusters import choice, load_generator, optional
 from holdfast.clusters.existing import EXISTING
@@ -101,6 +102,7 @@ class _Run:
 
     def to_its_end(self) -> int:
         self.results.mkdir(parents=True, exist_ok=True)
+        (note := StopNote(self.results)).remove()
         within = Limits().scaled(settings_from().patience).observer_ready
         while True:
             pod = self.job.await_pod(self.lost, within)
@@ -109,6 +111,9 @@ class _Run:
                 return ExitCode.INTERRUPTED
             if code is not None:  # a pod may be lost when nothing is left to do
                 return ExitCode.OK if code == ExitCode.NOTHING_RUN and self.lost and self.done else code
+            if trip := note.read():
+                self.steps.say(f"The suite's pod {pod} is lost. No other one goes on, because {trip.words}.")
+                return ExitCode.STOPPED
             self.lost.append(pod)
             self.steps.say(f"The suite's pod {pod} is lost. Another one runs the scenarios that have no result yet.")
             self.job.cluster.delete("pods", pod, NAMESPACE)  # that of a silent node would stay for minutes

@@ -26,6 +26,7 @@ class ClientsPaused:
     seconds: float
     tell: Tell
     kind: str = field(default="clients-held", init=False)
+    unstoppable = "Redis takes no command during CLIENT PAUSE, which stands in where its process cannot be frozen"
 
     @property
     def target(self) -> str:

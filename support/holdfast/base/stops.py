@@ -1,0 +1,44 @@
+"""What has tripped a stop condition, and the note by which all processes of a run know it."""
+
+from __future__ import annotations
+
+import json
+import os
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+STOPPED = "Not judged: The run was stopped, because"  # how the message of a stopped scenario begins
+
+
+@dataclass(frozen=True, slots=True)
+class Trip:
+    """A condition that is true, or could not be read."""
+
+    words: str  # for the owner, such as: "errors" was 0.31, above its limit of 0.05
+    detail: str  # for the engineer
+    at: float  # when the reading began, in seconds since the epoch
+
+
+class StopNote:
+    """A file beside the results. The workers of a run share that folder, and need no API server to read it."""
+
+    def __init__(self, results: Path) -> None:
+        self._file = results / "run.stopped"
+
+    def write(self, trip: Trip) -> None:
+        """The first trip stays."""
+        if not self._file.exists():
+            unfinished = self._file.with_name(f".stopped-{os.getpid()}")
+            unfinished.parent.mkdir(parents=True, exist_ok=True)
+            unfinished.write_text(json.dumps(asdict(trip)), encoding="utf-8")
+            unfinished.replace(self._file)
+
+    def read(self) -> Trip | None:
+        try:
+            return Trip(**json.loads(self._file.read_text(encoding="utf-8")))
+        except FileNotFoundError:
+            return None
+
+    def remove(self) -> None:
+        """For a run that continues the results of a stopped one."""
+        self._file.unlink(missing_ok=True)

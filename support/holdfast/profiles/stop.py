@@ -1,0 +1,138 @@
+"""The section `stop_when` of a profile: pages and Prometheus queries that end every fault of a run."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+from urllib.parse import urlsplit
+
+from pydantic import Field, field_validator, model_validator
+
+from holdfast.profiles.section import Section
+from holdfast.profiles.values import SecretKeyOrEmpty
+
+_QUOTED = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#.*""")  # strings and comments of PromQL
+_BRACKETED = re.compile(r"\([^()\[\]{}]*\)|\[[^()\[\]{}]*\]|\{[^()\[\]{}]*\}")
+_FILTER = re.compile(r"([<>]=?|[=!]=)\s*[-+]?[\d.]+(e[-+]?\d+)?\s*$")  # as the expression of an alert ends
+_HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [ -~]*", re.ASCII)
+_OTHER_WORDS = {"at_most": "above", "max": "above", "at_least": "below", "min": "below"}
+
+
+class StopCondition(Section):
+    """A page that must stay healthy or, with `query`, a Prometheus query that must stay within its bounds."""
+
+    url: str
+    """the page, or the base URL of Prometheus, as a pod reaches it; a name without a dot is a Service of the system"""
+    status: int = Field(default=200, ge=200, le=499)
+    """the status of the page while it is healthy; redirects are not followed"""
+    contains: str = ""
+    """words that the page has while it is healthy"""
+    query: str = ""
+    """an instant query in PromQL, without a comparison at its end, such as sum(rate(http_errors_total[1m]))"""
+    above: float | None = None
+    """the run stops when any series of the query is above this number"""
+    below: float | None = None
+    """the run stops when any series of the query is below this number"""
+    token: SecretKeyOrEmpty = ""
+    """<secret>/<key> of a bearer token, in the system's namespace"""
+    user: str = ""
+    """the user name for basic authentication"""
+    password: SecretKeyOrEmpty = ""
+    """<secret>/<key> of that user's password"""
+    headers: dict[str, str] = {}
+    """more request headers, such as {X-Scope-OrgID: shop}"""
+    authority: SecretKeyOrEmpty = ""
+    """<Secret or ConfigMap>/<key> of a private certificate authority; empty: those of the observer's image"""
+    verify: bool = True
+    """whether the certificate of an https URL is verified"""
+
+    @field_validator("*")
+    @classmethod
+    def _no_amount_is_negative(cls, value: Any, info: Any) -> Any:
+        """In the place of the check of all sections: a bound may be."""
+        del info
+        return value
+
+    @model_validator(mode="before")
+    @classmethod
+    def _in_these_words(cls, given: Any) -> Any:
+        for word in (one for one in _OTHER_WORDS if isinstance(given, dict) and one in given):
+            raise ValueError(f"write `{_OTHER_WORDS[word]}` for `{word}`: the run stops beyond that number")
+        return given
+
+    @field_validator("url")
+    @classmethod
+    def _can_be_asked(cls, url: str) -> str:
+        parts = urlsplit(url := url.strip())
+        if "@" in parts.netloc:
+            raise ValueError("a URL has no credentials; name `user` and `password`, or `token`")
+        if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
+            raise ValueError("write a whole URL, such as http://prometheus.monitoring:9090")
+        if not re.fullmatch(r"[!-~]+", url):
+            raise ValueError("a URL has no spaces and only ASCII; write others in percent-encoding, such as %20")
+        if parts.hostname == "localhost":
+            raise ValueError("it is asked from a pod, so localhost is not your machine; name its Service")
+        return url
+
+    @field_validator("above", "below", mode="before")
+    @classmethod
+    def _is_a_plain_number(cls, given: Any) -> Any:
+        if isinstance(given, str) and not re.fullmatch(r"\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*", given):
+            raise ValueError("write a plain number in the unit of the query, such as 0.05 for a share of 5 %")
+        return given
+
+    @field_validator("query")
+    @classmethod
+    def _is_a_query(cls, query: str) -> str:
+        """What can be told without a parser; `profile check` asks Prometheus itself."""
+        bare = _QUOTED.sub(" ", query)
+        if odd := re.search(r"[^\x00-\x7f]", bare):
+            raise ValueError(f"it has the character U+{ord(odd[0]):04X}; use plain quotes, spaces and signs")
+        if "$" in bare or re.search(r"""=~?\s*["']\$\{?\w""", query):
+            raise ValueError("it has a variable, such as Grafana's; write its value, or name it under `variables`")
+        while (flat := _BRACKETED.sub(" _ ", bare)) != bare:
+            bare = flat
+        if re.search(r"""[()\[\]{}"'`]""", bare):
+            raise ValueError("its brackets or quotes do not match; in YAML, put the whole query in single quotes")
+        if _FILTER.search(bare):
+            raise ValueError("a comparison leaves no result while it is false; put the number under `above` or `below`")
+        return query.strip()
+
+    @field_validator("headers", mode="before")
+    @classmethod
+    def _are_headers(cls, given: Any) -> Any:
+        if not isinstance(given, dict):
+            return given
+        headers = {name: str(value) if type(value) is int else value for name, value in given.items()}
+        if any(str(name).lower() == "authorization" for name in headers):
+            raise ValueError("a credential belongs in a Secret; name it under `token` or `password`")
+        if not all(_HEADER.fullmatch(f"{name}: {value}") for name, value in headers.items()):
+            raise ValueError("a header is a name without spaces, and one line of ASCII")
+        return headers
+
+    @model_validator(mode="after")
+    def _is_one_kind(self) -> StopCondition:
+        bounded, parts = self.above is not None or self.below is not None, urlsplit(self.url)
+        if bounded and not self.query:
+            raise ValueError("`above` and `below` are the bounds of a `query`, and there is none")
+        if not self.query and "query" in self.model_fields_set:
+            raise ValueError("`query` is empty; for a page, leave it out")
+        if self.query and not bounded:
+            raise ValueError("a query needs a number under `above` or `below`, beyond which the run stops")
+        if self.query and {"status", "contains"} & self.model_fields_set:
+            raise ValueError("`status` and `contains` are for a page, not for a query")
+        if self.query and (parts.query or parts.fragment or re.search(r"/(api/v1.*|graph/?|query/?)$", parts.path)):
+            raise ValueError("`url` is the base URL of Prometheus: leave out /api/v1, /graph and whatever follows")
+        if self.above is not None and self.below is not None and self.below > self.above:
+            raise ValueError(f"every number is above {self.above:g} or below {self.below:g}; swap the two")
+        return self
+
+    @model_validator(mode="after")
+    def _has_one_way_in(self) -> StopCondition:
+        if bool(self.user) != bool(self.password) or (self.user and self.token):
+            raise ValueError("name either `token`, or both `user` and `password`")
+        if (self.authority or not self.verify) and urlsplit(self.url).scheme != "https":
+            raise ValueError("`authority` and `verify` are for a `url` that begins with https://")
+        if self.authority and not self.verify:
+            raise ValueError("with `verify: false`, `authority` would not be used; keep one of the two")
+        return self

@@ -1,0 +1,218 @@
+"""Reads a profile's stop conditions through the observer."""
+
+from __future__ import annotations
+
+import base64
+import math
+import queue
+import re
+import ssl
+import threading
+import time
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import urlencode, urlsplit
+
+from holdfast.base.stops import Trip
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.kube import Cluster, NotFound
+from holdfast.observer.observer import Agent, HttpAnswer, Observer
+from holdfast.profiles import Profile
+from holdfast.profiles.stop import StopCondition
+from holdfast.report.redaction import REDACTOR, readable, redact
+
+# With a reading each second, this leaves a second and a half of the promised five for the revert.
+ANSWER_S = 2.0  # that a page or Prometheus has for its answer
+_HEDGE_S = 0.5  # without an answer, after which the observers of other nodes are asked, too
+_OTHERS = 2
+_TOLD = 200  # characters of an error, or of the labels of a series
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """What was seen of one condition."""
+
+    name: str
+    words: str  # they follow its name: "was 0.31, above its limit of 0.05"
+    detail: str
+    trips: bool = True
+
+    def __str__(self) -> str:
+        return f'"{self.name}" {self.words}'
+
+
+class StopConditions:
+    """Fails closed: whatever goes wrong is a reading that trips."""
+
+    def __init__(
+        self, profile: Profile, cluster: Cluster, observer: Callable[[], Observer], answer_s: float = ANSWER_S
+    ) -> None:
+        self._conditions, self._namespace = profile.stop_when, profile.cluster.namespace
+        self._cluster, self._observer, self._answer_s = cluster, observer, answer_s
+        self._agents: Sequence[Agent] = ()  # the one that has answered last comes first
+        self._questions: dict[str, dict[str, Any]] = {}
+
+    def prepare(self) -> Trip | None:
+        """Finds the observers and reads the Secrets, so that a reading needs one API call."""
+        return next((_trip(one, time.time()) for one in self._prepare()), None)
+
+    def read(self) -> Trip | None:
+        """The first condition that trips, without waiting for slower ones."""
+        begun, pool = time.time(), ThreadPoolExecutor(len(self._conditions))
+        readings = [pool.submit(self._read, name) for name in self._conditions]
+        pool.shutdown(wait=False)
+        return next((_trip(one.result(), begun) for one in as_completed(readings) if one.result().trips), None)
+
+    def tried(self) -> list[Reading]:
+        """Each of them once."""
+        unfit = {one.name: one for one in self._prepare()}
+        with ThreadPoolExecutor(len(self._conditions)) as pool:
+            return list(pool.map(lambda name: unfit.get(name) or self._read(name), self._conditions))
+
+    def _prepare(self) -> list[Reading]:
+        unfit, agents = [], list[Agent]()
+        for name, condition in self._conditions.items():
+            try:
+                self._agents = agents = agents or self._observer().agents()
+                self._questions[name] = self._question(condition)
+            except Exception as error:
+                unfit.append(_unreadable(name, str(error)))
+        return unfit
+
+    def _read(self, name: str) -> Reading:
+        condition = self._conditions[name]
+        try:
+            answer = self._ask(self._questions[name])
+            return _of_query(name, condition, answer) if condition.query else _of_page(name, condition, answer)
+        except Exception as error:
+            return _unreadable(name, f"{condition.url}: {error}")
+
+    def _ask(self, question: Mapping[str, Any]) -> HttpAnswer:
+        """The first HTTP answer that any observer gets: the fault may have cut off the one that is asked first."""
+        answers: queue.SimpleQueue[tuple[Agent, HttpAnswer]] = queue.SimpleQueue()
+        deadline, (first, *rest) = Deadline(self._answer_s + _HEDGE_S), self._agents
+        waiting, failed = rest[:: math.ceil(len(rest) / _OTHERS) or 1], list[HttpAnswer]()
+        asked = 1 + len(waiting)
+
+        def ask(agent: Agent) -> None:
+            try:
+                answers.put((agent, agent.http(question, self._answer_s)))
+            except Exception as error:
+                answers.put((agent, HttpAnswer(0, {}, "", 0.0, str(error))))
+
+        threading.Thread(target=ask, args=(first,), daemon=True).start()
+        while len(failed) < asked and not deadline.over:
+            try:
+                agent, answer = answers.get(timeout=deadline.left(_HEDGE_S if waiting else math.inf))
+            except queue.Empty:
+                pass
+            else:
+                if answer.status:
+                    self._agents = sorted(self._agents, key=lambda one: one is not agent)
+                    return answer
+                failed.append(answer)
+            while waiting:
+                threading.Thread(target=ask, args=(waiting.pop(),), daemon=True).start()
+        errors = "; ".join(dict.fromkeys(one.error for one in failed)) or "the observer itself did not answer"
+        raise Unknown(errors.replace("time is over", f"{self._answer_s:g} s are over"))
+
+    def _question(self, condition: StopCondition) -> dict[str, Any]:
+        parts = urlsplit(condition.url)
+        if re.fullmatch(r"[^.:]+", host := parts.hostname or ""):
+            parts = parts._replace(netloc=f"{host}.{self._namespace}.svc{parts.netloc[len(host) :]}")
+        url, headers = parts.geturl(), {"accept": "*/*", **condition.headers}
+        if condition.query:
+            asked = urlencode({"query": condition.query, "timeout": f"{self._answer_s:g}"})
+            url = f"{url.rstrip('/')}/api/v1/query?{asked}"
+        if condition.token:
+            headers["authorization"] = f"Bearer {self._credential(condition.token)}"
+        if condition.user:
+            both = f"{condition.user}:{self._credential(condition.password)}"
+            headers["authorization"] = f"Basic {base64.b64encode(both.encode()).decode()}"
+        tls = {"authority": self._authority(condition.authority)} if condition.authority else {}
+        return {"url": url, "headers": headers, "tls": tls or ({"public": "yes"} if condition.verify else {})}
+
+    def _credential(self, place: str) -> str:
+        if not (value := self._stored("secrets", place).strip()):
+            raise Unknown(f"no Secret in {self._namespace} has anything at {place}")
+        REDACTOR.register(value)
+        if "\n" in value or "\r" in value:
+            raise Unknown(f"{place} has several lines, so it is no token or password")
+        return value
+
+    def _authority(self, place: str) -> str:
+        pem = self._stored("secrets", place) or self._stored("configmaps", place)
+        found = "\n".join(re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", pem))
+        try:
+            ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=found)
+        except (ssl.SSLError, ValueError, TypeError) as error:
+            raise Unknown(f"no Secret or ConfigMap in {self._namespace} has a PEM certificate at {place}") from error
+        return found
+
+    def _stored(self, kind: str, place: str) -> str:
+        name, _, key = place.partition("/")
+        try:
+            value = str((self._cluster.get(kind, name, self._namespace).get("data") or {}).get(key, ""))
+        except NotFound:
+            return ""
+        return base64.b64decode(value).decode(errors="replace") if kind == "secrets" else value
+
+
+def _of_page(name: str, condition: StopCondition, answer: HttpAnswer) -> Reading:
+    detail = f"GET {condition.url}: status {answer.status} after {answer.duration:.2f} s"
+    if answer.status != condition.status:
+        return Reading(name, f"answered with status {answer.status} instead of {condition.status}", detail)
+    if condition.contains not in answer.text:
+        return Reading(name, f'answered without the words "{condition.contains}"', detail)
+    return Reading(name, f"answered with status {answer.status}", detail, trips=False)
+
+
+def _of_query(name: str, condition: StopCondition, answer: HttpAnswer) -> Reading:
+    series, query = _series(answer), " ".join(condition.query.split())
+    if not series:
+        return _unreadable(name, f"{query} has no result; where no series means 0, append `or vector(0)`")
+    for labels, value in series:
+        if math.isnan(value):
+            return _unreadable(name, f"{query} is NaN{labels}, as a ratio is without traffic")
+    lowest, highest = (pick(series, key=lambda one: one[1]) for pick in (min, max))
+    for (labels, value), side, bound, sign in (
+        (highest, "above", condition.above, 1),
+        (lowest, "below", condition.below, -1),
+    ):
+        if bound is not None and sign * value > sign * bound:
+            shown = f"{value:g}" if f"{value:g}" != f"{bound:g}" else repr(value)
+            words = f"was {shown}, {side} its limit of {bound:.15g}"
+            return Reading(name, words, f"{query} is {value!r}{labels} at {condition.url}")
+    span = " to ".join(dict.fromkeys(f"{one[1]:g}" for one in (lowest, highest)))
+    return Reading(name, f"is {span}{f' in {len(series)} series' if series[1:] else ''}", query, trips=False)
+
+
+def _series(answer: HttpAnswer) -> list[tuple[str, float]]:
+    """The labels, in words, and the value of each series. Raises Unknown for any other answer."""
+    body = answer.json()
+    if isinstance(body, dict) and body.get("status") == "error":
+        raise Unknown(f"Prometheus says: {body.get('error')}")
+    if answer.status != 200 or not isinstance(body, dict) or not isinstance(data := body.get("data"), dict):
+        remedy = "name a `token`, or `user` and `password`, that it accepts" if answer.status in (401, 403) else ""
+        raise Unknown(f"status {answer.status}, and no result of a query; {remedy or 'is this Prometheus?'}")
+    if (kind := data.get("resultType")) == "scalar":
+        return [("", float(data["result"][1]))]
+    if kind != "vector" or any("value" not in one for one in data["result"]):
+        raise Unknown(f"the result is a {'histogram' if kind == 'vector' else kind}, not one number for each series")
+    return [(_labels(one["metric"]), float(one["value"][1])) for one in data["result"]]
+
+
+def _labels(metric: Mapping[str, str]) -> str:
+    labels = ", ".join(f'{key}="{value}"' for key, value in metric.items() if key != "__name__")
+    return f" for {{{labels[:_TOLD]}}}" if labels else ""
+
+
+def _unreadable(name: str, why: str) -> Reading:
+    return Reading(name, "could not be read", why)
+
+
+def _trip(reading: Reading, at: float) -> Trip:
+    words, detail = (readable(redact(" ".join(text.split()))) for text in (str(reading), reading.detail))
+    return Trip(words, detail, at)
