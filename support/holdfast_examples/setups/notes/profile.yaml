@@ -1,8 +1,14 @@
 # Kinto, a store for notes and other small things that this project has not written: everybody may write there.
+# Its image has no shell, and its namespace enforces the Pod Security level `restricted`.
 promises: [web]
 cluster: {namespace: notes}
 shares_nothing: true
 workloads: {server: {deployment: notes, replicas: 2, port: 8888, health: /v1/__lbheartbeat__}}
+postgres:
+  records:
+    statefulset: postgres
+    service: postgres
+    account: {secret: notes-database/password, user: notes, database: notes}
 web:
   notes:
     url: http://notes:8888
@@ -14,3 +20,4 @@ web:
       read: "/v1/buckets/notes/collections/notes/records?text={id}"   # every note with this text: also one that is there twice
       remove: "/v1/buckets/notes/collections/notes/records?text={id}"
     workloads: [server]
+    uses: [records]

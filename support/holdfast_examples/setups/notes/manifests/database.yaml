@@ -2,7 +2,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: set-by-kustomize
-  labels: {holdfast.dev/faults: allowed}   # the suite may break things here
+  labels:
+    holdfast.dev/faults: allowed   # the suite may break things here
+    pod-security.kubernetes.io/enforce: restricted
 ---
 apiVersion: v1
 kind: Service
@@ -23,6 +25,7 @@ spec:
   template:
     metadata: {labels: {app: postgres}}
     spec:
+      securityContext: {seccompProfile: {type: RuntimeDefault}}
       volumes:
         - {name: sql, configMap: {name: notes-sql}}
       containers:

@@ -8,6 +8,8 @@ configMapGenerator:
     files: [notes.sql]
   - name: notes-settings
     files: [kinto.ini, prepare.py]
+  - name: notes-urls
+    envs: [urls.env]
 generatorOptions: {disableNameSuffixHash: true}   # the database reads its file once: a change must not restart it
 patches:
   - path: ../../../common/manifests/postgres/server.yaml

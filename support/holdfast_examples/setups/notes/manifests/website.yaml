@@ -41,7 +41,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 10
-      securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true}
+      securityContext: {runAsUser: 10001, runAsGroup: 10001, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -55,8 +55,8 @@ spec:
         - name: prepare
           image: holdfast/notes:1
           imagePullPolicy: IfNotPresent
-          # The database may still be on its way, and the other instance may be making the tables at this very moment.
-          args: [sh, -c, "until python3 /etc/notes/prepare.py; do sleep 1; done"]
+          args: [python3, /etc/notes/prepare.py]
+          envFrom: [{configMapRef: {name: notes-urls}}]
           env:
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: notes-database, key: password}}}
           securityContext:
@@ -73,6 +73,7 @@ spec:
         - name: notes
           image: holdfast/notes:1
           ports: [{name: http, containerPort: 8888}]
+          envFrom: [{configMapRef: {name: notes-urls}}]
           env:
             - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: notes-database, key: password}}}
           volumeMounts:

@@ -1,0 +1,6 @@
+# The same notes for somebody who is content with a single instance.
+promises: [web]
+cluster: {namespace: notes}
+workloads: {server: {deployment: notes, replicas: {at_least: 1}, port: 8888, health: /v1/__lbheartbeat__}}
+web:
+  notes: {url: "http://notes:8888", page: /v1/, contains: kinto, workloads: [server]}
