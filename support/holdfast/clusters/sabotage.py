@@ -167,6 +167,8 @@ class Saboteur:
                 self._set(settings)
             case {"patch": patch}:
                 self._patch(patch)
+            case {"create": body}:
+                self._kubectl("create", "-f", "-", stdin=json.dumps(body))
             case {"delete": {"kind": kind, "name": name}}:
                 self._kubectl("delete", kind, self.system.called(name))
             case {"scale": {"namespace": namespace, "name": name, "size": size}}:
@@ -198,12 +200,14 @@ class Saboteur:
         self._kubectl("patch", patch["kind"], name, f"--type={kind}", f"--patch={json.dumps(patch['body'])}")
 
     def _scale(self, namespace: str, name: str, size: int) -> None:
-        """Scales a Deployment outside the system, after annotating it with its replica count."""
+        """Scales a Deployment, also one outside the system, after annotating it with its replica count."""
         place, workload = ["--namespace", namespace], f"deployment/{name}"  # the last namespace counts
         before = self._kubectl(*place, "get", workload, "-o", "jsonpath={.spec.replicas}")
         self._kubectl(*place, "annotate", workload, f"{delivery.SIZE_BEFORE}={before}")
         self._kubectl(*place, "scale", workload, f"--replicas={size}")
         self._kubectl(*place, "rollout", "status", workload, f"--timeout={ROLLOUT_S}s", within=ROLLOUT_S + 5)
+        if namespace == self.system.namespace:
+            self._let_old_instances_end()
 
     def remove(self, sabotage: Sabotage) -> None:
         """Put settings back; after any other change the system is removed. A delivery then makes it whole."""
@@ -217,7 +221,7 @@ class Saboteur:
     @staticmethod
     def _is_setting(sabotage: Sabotage) -> bool:
         """Whether the change has an opposite: a switch is turned off, a setting gets its first value."""
-        opposites = {"switch", "settings", "database_config", "scale"}
+        opposites = {"switch", "settings", "database_config", "scale", "create"}
         return bool(sabotage.steps) and not sabotage.overlays and all(opposites & set(step) for step in sabotage.steps)
 
     def _put_back(self, sabotage: Sabotage) -> bool:
@@ -230,6 +234,8 @@ class Saboteur:
                         self._set(self._before)
                     case {"database_config": _}:
                         self._step({"database_config": self._first_values(step)})
+                    case {"create": body}:
+                        self._kubectl("delete", "--ignore-not-found", "-f", "-", stdin=json.dumps(body))
             self._restart(sabotage)
         except CommandFailed as failed:
             self.steps.say(f"{sabotage.id} cannot be taken back piece by piece ({failed})")

@@ -240,6 +240,17 @@ def test_a_database_setting_gets_the_value_that_was_delivered(asked: FakeKubectl
     }
 
 
+def test_what_was_created_is_deleted(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    changed = _broken("live", {"create": {"kind": "PodDisruptionBudget", "metadata": {"name": "strict"}}})
+    saboteur.apply(changed)
+    assert asked.asked[-1].endswith("--namespace jewelry-shop create -f -")
+    created, asked.stdin = asked.stdin, ""
+    saboteur.remove(changed)
+    assert "strict" in created
+    assert asked.stdin == created
+    assert [words.partition("delete ")[2] for words in asked.asked if "delete " in words] == ["--ignore-not-found -f -"]
+
+
 def test_what_was_patched_is_removed(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
     saboteur.remove(_broken("live", {"patch": {"kind": "service", "name": "redis", "body": {}}}))
     assert "delete namespace" in asked.asked[-1]

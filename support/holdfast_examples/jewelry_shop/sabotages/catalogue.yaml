@@ -1,7 +1,7 @@
 # Every deliberate breakage of the jewelry shop, one change each. Taken back by delivering the shop anew.
 #   kind     fresh: removed and delivered with what lies in the folder of its id | live: applied to the running shop
 #            | switch: a word in SHOP_SWITCH of app-config, all of the application restarted
-#   steps    what is done, in order: switch, patch, delete, database_config (merged into Patroni's live configuration),
+#   steps    what is done, in order: switch, patch, create, delete, database_config (merged into Patroni's live configuration),
 #            scale (a workload outside of the shop), run (a command in an instance, which may read a script)
 #   restart  workloads that read the changed setting only at start
 #   origin   where it comes from; "own" = devised here, for promises that no listed sabotage concerns
