@@ -40,7 +40,7 @@ class StopCondition(Section):
     password: SecretKeyOrEmpty = ""
     """<secret>/<key> of that user's password"""
     headers: dict[str, str] = {}
-    """more request headers, such as {X-Scope-OrgID: shop}"""
+    """more request headers, such as {X-Scope-OrgID: staging}"""
     authority: SecretKeyOrEmpty = ""
     """<Secret or ConfigMap>/<key> of a private certificate authority; empty: those of the observer's image"""
     verify: bool = True
