@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from decimal import Decimal
 
 from holdfast.calls import proxy_faults
-from holdfast.checks import dependencies
+from holdfast.checks import dependencies, silence
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario import disturbances
 from holdfast.scenario.incident import lasting
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import BehaveContext, World
@@ -35,6 +37,24 @@ def victim_is_lost(context: BehaveContext, victim: Victim, loss: str) -> None:
 def used_store_crashes(context: BehaveContext, store: str, name: str) -> None:
     """One of those that the profile names under `uses` of the website, while customers go on."""
     dependencies.crash(context.world, name, store)
+
+
+@when('the {store:Store} "{name}" that it uses is silent for {span:Duration}', disruptive=True)
+def used_store_is_silent(context: BehaveContext, store: str, name: str, span: Duration) -> None:
+    """It runs on, but no packet gets through between it and the website."""
+    lasting(context.world, lambda: silence.silence_store(context.world, span, name, store))
+
+
+@when("{victim:Victim} loses {share:Percent} of its packets for {span:Duration}", disruptive=True)
+def victim_loses_packets(context: BehaveContext, victim: Victim, share: Decimal, span: Duration) -> None:
+    """As on a bad line, by chance, while customers go on."""
+    lasting(context.world, lambda: victim.disturb(context.world, disturbances.losing(float(share), span)))
+
+
+@when("{victim:Victim} sends its packets {late:Duration} late for {span:Duration}", disruptive=True)
+def victim_is_late(context: BehaveContext, victim: Victim, late: Duration, span: Duration) -> None:
+    """As on a long line, while customers go on."""
+    lasting(context.world, lambda: victim.disturb(context.world, disturbances.delayed(float(late), span)))
 
 
 @when("{victim:Victim} {trouble:Trouble} for {span:Duration}", disruptive=True)

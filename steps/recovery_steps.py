@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
-from holdfast.checks import completeness, dependencies, nodes, served
+from holdfast.checks import completeness, dependencies, maintenance, nodes, served
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import fault_injection
 from holdfast.scenario.comparison import Compared, has_no_differences
 from holdfast.scenario.incident import keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
-from holdfast.stores import failover, ledger, split_brain
+from holdfast.stores import failover, isolation, ledger, split_brain
 from holdfast.web import read_back
 from holdfast.workloads import hung_instance
 
@@ -49,6 +49,18 @@ def another_member_leads_in_time(context: BehaveContext, store: str, limit: Dura
 def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration) -> None:
     """Data is confirmed again in time after the loss, or after the copies of a cache are back."""
     failover.demand_writes_again(context.world, store, limit)
+
+
+@then("the {store:Member} that is cut off stops confirming data within {limit:Duration}")
+def cut_off_leader_stops(context: BehaveContext, store: str, limit: Duration) -> None:
+    """Also to a program that still reaches it, on a connection from before."""
+    isolation.demand_stopped(context.world, store, limit)
+
+
+@then("the machine is empty within {limit:Duration}")
+def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
+    """Every instance of the system has left it: nothing keeps maintenance from going on."""
+    maintenance.demand_empty(context.world, limit)
 
 
 @then("there was never more than one {role:Role}")

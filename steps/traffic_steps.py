@@ -5,11 +5,12 @@ from __future__ import annotations
 from decimal import Decimal
 
 from holdfast.base.expect import expect
-from holdfast.checks import served
+from holdfast.checks import served, silence
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import traffic
 from holdfast.scenario.world import BehaveContext
+from holdfast.stores import isolation
 from holdfast.stores.store import store_of
 from holdfast.web import endurance
 
@@ -37,6 +38,18 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
     traffic.begin(context.world, store_of(context.world.installation, store).write())
+
+
+@given("a program keeps its connection to the leading {store:Member}")
+def connection_is_kept(context: BehaveContext, store: str) -> None:
+    """It runs on the same machine, and keeps writing there whoever else may lead."""
+    isolation.keep_connection(context.world, store)
+
+
+@then("no customer waited longer than {limit:Duration} for an answer")
+def nobody_waited(context: BehaveContext, limit: Duration) -> None:
+    """While the failure lasted. An error page is an answer, too."""
+    silence.demand_answers(context.world, limit)
 
 
 @then("no customer was turned away")

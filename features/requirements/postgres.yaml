@@ -7,7 +7,7 @@
 #   harm      none | disruptive (undone afterwards, runs alone) | destructive (data is lost if the promise is broken)
 #   judged_by where one fault serves several promises: words of the Then steps that judge this one; the lowest id wins
 #   formerly  the name of an earlier scenario, by which --name still selects this promise -> the name of today's
-# Where confirmed writes are not copied, PG-102 to PG-109 stop nothing unless the profile allows the loss of data (`allow`).
+# Where confirmed writes are not copied, no fault is injected unless the profile allows the loss of data (`allow`).
 
 requirements:
 
@@ -115,7 +115,9 @@ requirements:
   capability: Outages
   title: Writes go on within 45 seconds when the leader's machine loses its power or its network, and none is missing afterwards.
   priority: P0
-  evidence: as PG-102 and PG-104, with writers on the lost machine itself
+  evidence: >-
+    as PG-102 and PG-104, with writers on the lost machine itself; where the machines are not holdfast's, the system's
+    pods on that node are cut off instead
   limit: 45 s
   harm: destructive
 - id: PG-109
@@ -125,6 +127,22 @@ requirements:
   evidence: the folder of the data lies on a claim that no other database uses; as PG-104 after all were killed at once
   limit: 180 s
   harm: destructive
+- id: PG-113
+  capability: Outages
+  title: A leader that is cut off from the others stops confirming writes, and none is lost.
+  priority: P0
+  evidence: >-
+    the packets of the leader's pod to its peers and the API server are dropped; a writer on its node keeps its
+    connection to it; as PG-104
+  limit: 45 s; none lost
+  harm: disruptive
+- id: PG-114
+  capability: Outages
+  title: Writes go on within 30 seconds when the leader's machine is emptied for maintenance, and maintenance is not blocked.
+  priority: P0
+  evidence: cordon and eviction; as PG-102 and PG-104
+  limit: 30 s; empty in 5 min
+  harm: disruptive
 
 # ------------------------------------------------------------------ Without failover
 - id: PG-111

@@ -93,6 +93,20 @@ requirements:
   evidence: SIGKILL to all of them together; then as RD-101 and RD-104
   limit: 120 s
   harm: destructive
+- id: RD-110
+  capability: Failover
+  title: A leader that is cut off from the others stops confirming writes.
+  priority: P1
+  evidence: the packets of the leader's pod to its peers are dropped; a writer on its node keeps its connection to it
+  limit: 15 s
+  harm: disruptive
+- id: RD-111
+  capability: Failover
+  title: Writes go on within 30 seconds when the leader's machine is emptied for maintenance.
+  priority: P1
+  evidence: cordon and eviction; as RD-102 and RD-104
+  limit: 30 s; empty in 5 min
+  harm: disruptive
 
 # ------------------------------------------------------------------ Without failover
 - id: RD-108

@@ -78,7 +78,8 @@ requirements:
   source: general
   priority: P1
   evidence: >-
-    the power of a machine that carries an instance is cut; customers come through each entrance that is left
+    the power of a machine that carries an instance is cut; customers come through each entrance that is left; where
+    the machines are not holdfast's, the system's pods on that node are cut off instead
   limit: 60 s
   harm: destructive
 - id: WB-108
@@ -99,6 +100,32 @@ requirements:
     customers come while the primary of each store that it `uses` crashes; the store is back when a writer of the suite's
     own is confirmed again; restart counts of the website's pods
   limit: 30 s; 0 restarts
+  harm: disruptive
+- id: WB-112
+  capability: Not interrupted
+  title: While its database, its cache or the name service is silent, customers get an answer instead of waiting.
+  source: general
+  priority: P1
+  evidence: >-
+    the packets between the website's pods and each store that it `uses`, or the name service, are dropped; customers
+    wait up to 20 s for each answer; at night also with packets lost and delayed
+  limit: 10 s; served again 30 s afterwards
+  harm: disruptive
+- id: WB-113
+  capability: Not interrupted
+  title: No customer is turned away when a machine is emptied for maintenance.
+  source: general
+  priority: P0
+  evidence: cordon and eviction of a node that carries an instance
+  limit: 0 failed of at least 3000; empty in 5 min
+  harm: disruptive
+- id: WB-114
+  capability: Not interrupted
+  title: Customers are served again within 60 seconds when a zone is lost.
+  source: general
+  priority: P1
+  evidence: every pod of the system in one zone is cut off; skipped where there is only one zone
+  limit: 60 s
   harm: disruptive
 
 # ------------------------------------------------------------------ Kept

@@ -14,3 +14,14 @@ Feature: A website and what it depends on
       When the database or cache that it uses crashes
       Then customers are served again within 30 seconds after it is back
       And no instance of the website was restarted meanwhile
+
+  Rule: While its database or cache is silent, customers get an answer instead of waiting
+
+    What is silent does not even refuse. A website without time limits then waits for ever.
+
+    @WB-112 @disruptive @needs.node_agent @needs.destructive
+    Scenario: Customers are not left waiting while the database or cache of the website is silent
+      Given customers are patiently using the website
+      When the database or cache that it uses is silent for 30 seconds
+      Then no customer waited longer than 10 seconds for an answer
+      And customers are served again within 30 seconds after the failure has ended

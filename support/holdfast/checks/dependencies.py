@@ -29,12 +29,19 @@ class Dependency:
     writer: Traffic
 
 
+def used_store(world: World, name: str, noun: str) -> str:
+    """The store of this name, or the only one. Raises Unknown unless the scenario's website uses it."""
+    profile = world.installation.profile
+    uses = profile.site.uses
+    name = name or (uses[0] if len(uses) == 1 else "")
+    if name not in uses or noun not in ("", profile.stores[name].noun):
+        raise Unknown(f"the step must name one of the stores that the website `uses`: {', '.join(uses) or 'none'}")
+    return name
+
+
 def crash(world: World, name: str = "", noun: str = "") -> None:
     """The primary of a store that the scenario's website uses is killed; without a name, of the only one."""
-    system, uses = world.installation, world.installation.profile.site.uses
-    name = name or (uses[0] if len(uses) == 1 else "")
-    if name not in uses or noun not in ("", system.profile.stores[name].noun):
-        raise Unknown(f"the step must name one of the stores that the website `uses`: {', '.join(uses) or 'none'}")
+    system, name = world.installation, used_store(world, name, noun)
     noun = system.profile.stores[name].noun
     system.stores_meant[noun] = name
     injector(world)  # nothing is written where nothing may be broken

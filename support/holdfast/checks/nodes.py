@@ -8,16 +8,17 @@ from dataclasses import dataclass, field
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.faults.nodes import NodePowerOff
+from holdfast.checks import places
 from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
 from holdfast.observer import recovery_budget
 from holdfast.observer.verdicts import Measurement, Verdict, measure
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
-from holdfast.scenario.fault_injection import affected_by_loss_of, injector, node_faults, warm_up
+from holdfast.scenario.fault_injection import affected_by_loss_of, injector, warm_up
 from holdfast.scenario.incident import Figure, Incident
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.traffic import THROUGH
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
@@ -116,6 +117,11 @@ def _carry_website(world: World) -> None:
     system = world.installation
     databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
     leading_nodes = {one.leading_pod().node for one in databases if isinstance(one, Store)}
+    if world.suite.platform.node_faults is None:  # any node will do, and no pod is moved for it
+        name, _ = places.node_with_website(system)
+        there = {part: [pod for pod in system.parts.ready_pods(part) if pod.node == name] for part in system.serving}
+        world.things.put(Node(name, {part: pods for part, pods in there.items() if pods}))
+        return
     found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading_nodes, len(one.lacking)))
     if not found:
         raise Unknown("there is no node that may fail")
@@ -173,13 +179,15 @@ def cut_power(world: World) -> LostNode:
     for name in left:
         traffic.others[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
     leader = system.database.leading_pod() if system.profile.section(DATABASE) else None
-    if node.lacking or (leader and leader.node == node.name):
+    with_leader = leader is not None and leader.node == node.name
+    if node.lacking or (with_leader and not system.is_website):
         raise Unknown(f"{node.name} carries the leader {leader}, or lacks {', '.join(node.lacking)}")
     bar = recovery_budget.parts_replaced(
         control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
     )
     incident = LostNode(world, traffic, leader, node, entrances=list(left))
-    fault = NodePowerOff(node_faults(world), node.name, _NODE_BACK_S)
+    incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
+    fault = node_lost(world, node.name, _NODE_BACK_S, "power-off")
     return incident.strike(fault, bar, affected_by_loss_of(system, node.name))
 
 

@@ -6,7 +6,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ClusterProvider, NodeFaults
 from holdfast.faults import intents
-from holdfast.faults.intents import ByDeletion, ByItself, ByPatch, ByPlatform, InContainer, Intent, Remedy
+from holdfast.faults.intents import ByDeletion, ByItself, ByJob, ByPatch, ByPlatform, InContainer, Intent, Remedy
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 
@@ -43,6 +43,9 @@ def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> 
         return True, f"{remedy.end} {remedy.machine}"
     if isinstance(remedy, ByPatch):
         return _patch(cluster, remedy)
+    if isinstance(remedy, ByJob):
+        cluster.delete("jobs", remedy.name, remedy.namespace)
+        return True, f"the Job {remedy.name} is deleted, and ends it as it stops"
     if isinstance(remedy, ByDeletion):
         SYSTEM_CLOCK.sleep(_OBSERVED_S)
         remedy.apply(cluster)

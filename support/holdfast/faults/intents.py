@@ -93,6 +93,17 @@ class ByDeletion:
         return {"by": "deletion", **asdict(self)}
 
 
+@dataclass(frozen=True, slots=True)
+class ByJob:
+    """Reverted by deleting a Job that was armed before the fault, and that ends it in time by itself, too."""
+
+    namespace: str
+    name: str
+
+    def data(self) -> Json:
+        return {"by": "job", **asdict(self)}
+
+
 def _at(body: Json, path: str) -> Any:
     """The value at a JSON pointer, or None."""
     found: Any = body
@@ -101,7 +112,7 @@ def _at(body: Json, path: str) -> Any:
     return found
 
 
-Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByItself
+Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByJob | ByItself
 
 
 @dataclass(frozen=True, slots=True)
@@ -183,4 +194,6 @@ def _remedy(told: Json) -> Remedy:
         return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"])
     if told["by"] == "deletion":
         return ByDeletion(told["namespace"], told["labels"])
+    if told["by"] == "job":
+        return ByJob(told["namespace"], told["name"])
     return ByItself(told.get("why", ""))

@@ -1,6 +1,6 @@
 """The janitor: runs in the cluster and reverts the faults of dead runs. Imports nothing from holdfast.
 
-It also stops a dead run's probes and load Jobs.
+It also stops a dead run's probes and Jobs.
 
 It polls the intents in its namespace, and reverts one when it has expired or its run has stopped renewing its Lease. A
 Lease is alive while its resourceVersion changes, and an intent's age comes from the API server's clock, so clock skew
@@ -111,15 +111,16 @@ class Janitor:
         return silent.get(f"run-{run}", float("inf")) >= SILENT_S
 
     def _stop_probes(self, dead: set[str]) -> set[str]:
-        """Stops the probes and load Jobs of dead runs. Returns the runs for which an observer did not answer."""
+        """Stops the probes and Jobs of dead runs. Returns the runs for which an observer did not answer."""
         unreached: set[str] = set()
         self._stopped = {(run, pod) for run, pod in self._stopped if run in dead}
         if not dead:
             return unreached
         jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
-        for job in self.api.list(jobs, "holdfast.dev/role=load")[0]:
-            if job["metadata"].get("labels", {}).get("holdfast.dev/run", "") in dead:
-                self.api.delete(f"{jobs}/{job['metadata']['name']}?propagationPolicy=Background")
+        for role in ("load", "fault"):
+            for job in self.api.list(jobs, f"holdfast.dev/role={role}")[0]:
+                if job["metadata"].get("labels", {}).get("holdfast.dev/run", "") in dead:
+                    self._delete_job(job["metadata"]["name"])
         for pod in self.api.list(self._path("pods"), "holdfast.dev/role=observer")[0]:
             name = pod["metadata"]["name"]
             for run in sorted(dead):
@@ -133,6 +134,9 @@ class Janitor:
                     self._stopped.add(stopped)
                     self.say(f"run-{run} is gone: {name} makes no further attempts for it")
         return unreached
+
+    def _delete_job(self, name: str) -> None:
+        self.api.delete(f"/apis/batch/v1/namespaces/{self.namespace}/jobs/{name}?propagationPolicy=Background")
 
     def _silent_for(self) -> dict[str, float]:
         """Seconds since each Lease was last seen to change."""
@@ -157,6 +161,9 @@ class Janitor:
                 problems.append(self._patch(remedy))
             elif remedy["by"] == "deletion":
                 problems.append(self._delete(remedy))
+            elif remedy["by"] == "job":  # its pod ends the fault as it stops
+                self._delete_job(remedy["name"])
+                problems.append("")
         what = f"{name}: {data.get('kind')} at {data.get('target')}, {why}"
         failed = [problem for problem in problems if problem]
         if failed:

@@ -73,12 +73,12 @@ class VolumeFull(ExecFault):
     def precheck(self, cluster: Cluster) -> str:
         """The pod is ready, its volume is a claimed one, has the size of the claim, and space is left."""
         container_state(cluster, self.place, must_be_ready=True)
-        self._claim = _claim_at(cluster.get("pods", self.place.pod, self.place.namespace), self.place, self.folder)
+        self._claim = claim_at(cluster.get("pods", self.place.pod, self.place.namespace), self.place, self.folder)
         space = self._space(cluster)
-        claimed = _claimed(cluster, self.place.namespace, self._claim)
-        if space.size > claimed * _ROUNDED_UP:
+        asked = claimed(cluster, self.place.namespace, self._claim)
+        if space.size > asked * _ROUNDED_UP:
             raise unsafe_target(
-                f"The volume {self._claim} has no size of its own ({space.size} bytes where {claimed} are claimed): "
+                f"The volume {self._claim} has no size of its own ({space.size} bytes where {asked} are claimed): "
                 "filling it would fill the disk of its node.",
                 "Use a storage class whose volumes have a size.",
             )
@@ -145,7 +145,8 @@ def lacking(cluster: Cluster, place: Place, folder: str) -> str:
     return ""
 
 
-def _claimed(cluster: Cluster, namespace: str, claim: str) -> int:
+def claimed(cluster: Cluster, namespace: str, claim: str) -> int:
+    """The capacity of a PVC in bytes."""
     capacity = cluster.get("persistentvolumeclaims", claim, namespace).get("status", {}).get("capacity", {})
     return int(parse_quantity(capacity.get("storage", "0")))  # type: ignore[no-untyped-call]
 
@@ -155,7 +156,7 @@ def _read(told: str) -> _Space:
     return _Space(int(size), int(free), int(fillers))
 
 
-def _claim_at(pod: Json, place: Place, folder: str) -> str:
+def claim_at(pod: Json, place: Place, folder: str) -> str:
     """The PVC that a container mounts at a folder. Raises Refusal if there is none."""
     claims = claims_of(pod)
     for container in pod["spec"]["containers"]:

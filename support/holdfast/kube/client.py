@@ -96,11 +96,12 @@ class Cluster:
             if error.status != 404:  # gone already is what was asked for
                 raise
 
-    def evict(self, pod: str, namespace: str) -> None:
-        """Evicts a pod. Raises ApiError with status 429 if that is not allowed now."""
+    def evict(self, pod: str, namespace: str, uid: str = "") -> None:
+        """Evicts a pod; with a `uid`, not its successor. Raises ApiError with status 429 if that is not allowed now."""
         self._record("evict", "pods", pod, namespace)
         metadata = {"name": pod, "namespace": namespace}
-        body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata}
+        body: Json = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata}
+        body |= {"deleteOptions": {"preconditions": {"uid": uid}}} if uid else {}
         self._json("POST", kind_of("pods").path(namespace, pod, "eviction"), {}, body)
 
     def token(self, account: str, namespace: str, seconds: int) -> str:

@@ -8,10 +8,13 @@ from typing import Any, TypeVar, cast
 from behave.model_type import Status
 
 from holdfast.base.errors import Skipped
+from holdfast.checks.places import why_no_zones
 from holdfast.clusters import optional, systems
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults import volumes
+from holdfast.faults.drain import why_no_drain
+from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.rollouts import why_not_released
@@ -49,7 +52,10 @@ class Needs:
 
     def lacking(self, needs: Iterable[Tag]) -> str:
         """Why a scenario with these needs cannot run here; empty when it can."""
-        return "; ".join(reason for reason in map(self._lacking, needs) if reason)
+        asked = list(needs)
+        if any(one.name == "needs.node_loss" for one in asked):
+            asked = [one for one in asked if one.name not in ("needs.node_power", "needs.node_network")]
+        return "; ".join(dict.fromkeys(filter(None, map(self._lacking, asked))))
 
     def _lacking(self, need: Tag) -> str:
         word = need.name.removeprefix("needs.")
@@ -58,6 +64,10 @@ class Needs:
             "nodes.3": lambda: self._machines(3),
             "node_power": self._node_faults,
             "node_network": self._node_faults,
+            "node_loss": self._node_loss,
+            "node_agent": self._node_agent,
+            "drain": lambda: self._once("drain", lambda: why_no_drain(self._cluster, self._profile)),
+            "zones": lambda: why_no_zones(self._nodes),
             "metrics": lambda: self._once("metrics", self._metrics),
             "ingress": self._ingress,
             "network_policies": self._network_policies,
@@ -111,6 +121,15 @@ class Needs:
         given = self._platform.node_faults
         return "" if given else f"the platform {self._platform.name} cannot make nodes fail"
 
+    def _node_loss(self) -> str:
+        if not (why := self._node_faults()):
+            return ""
+        instead = self._profile.lacking("destructive") or self._node_agent()
+        return f"{why}, and to cut a node's pods off instead: {instead}" if instead else ""
+
+    def _node_agent(self) -> str:
+        return self._once("agent", lambda: why_no_agent(self._cluster, self._profile))
+
     def _metrics(self) -> str:
         """One that is there and does not answer is no lack: that the system can do with it is what is promised."""
         try:
@@ -134,6 +153,8 @@ class Needs:
     def _freezing(self) -> str:
         """Checked on the website's backend, else on the database: a cache can pause its clients instead."""
         profile = self._profile
+        if not self._node_agent():
+            return ""
         serving = [name for site in profile.web.values() for name in site.workloads]
         name = next(iter([*serving[-1:], *profile.section(DATABASE)]), "")
         place = self._member_of(profile.entries.get(name))

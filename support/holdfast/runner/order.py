@@ -17,7 +17,7 @@ SEED_VARIABLE = "HOLDFAST_SEED"
 _SEEDS = 1_000_000  # a number that a person can type again; more orders than anybody will ever try
 # The later, the more it breaks: what a destructive scenario leaves in doubt must not spoil the verdict of another.
 _ALONE = {"serial": 1, "disruptive": 1, "needs.cluster_for_itself": 2, "destructive": 2}
-_WHOLE_CLUSTER = frozenset(("needs.load_generator", "needs.node_power", "needs.node_network"))
+_WHOLE_CLUSTER = frozenset(("needs.load_generator", "needs.node_power", "needs.node_network", "needs.drain"))
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,6 +11,7 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
+from holdfast.faults import drain
 from holdfast.kube import Cluster
 from holdfast.kube.kinds import Json, kind_of
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
@@ -31,6 +32,9 @@ _USES = {
     "needs.node_power": "machines",
     "needs.node_network": "machines",
 }
+# Printed with `faults` and never demanded: an account without them skips only what needs them.
+_WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent")
+_PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
 _SHOWN = 6  # permissions named in one error; an account that lacks more has no role at all
 _API = "rbac.authorization.k8s.io"
 _NAME = "holdfast-suite"  # of the roles
@@ -103,21 +107,25 @@ def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "") ->
     """
     account = {"kind": "ServiceAccount", "name": _ACCOUNT, "namespace": NAMESPACE}
     subject = {"kind": "User", "name": user, "apiGroup": _API} if user else account
-    bodies: list[Json] = [{"apiVersion": "v1", "kind": "Namespace", "metadata": _metadata(NAMESPACE, None)}]
+    rights = list(dict.fromkeys(one for profile, chosen in needed for one in rights_of(profile, _granted(chosen))))
+    own = _metadata(NAMESPACE, None)
+    own["labels"] |= _PRIVILEGED if Permission("create", "pods", NAMESPACE, "exec") in rights else {}  # the node agent
+    bodies: list[Json] = [{"apiVersion": "v1", "kind": "Namespace", "metadata": own}]
     if not user:
         bodies.append({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": _metadata(_ACCOUNT, NAMESPACE)})
     by_place: dict[str | None, list[Permission]] = {}
-    for right in dict.fromkeys(one for profile, chosen in needed for one in rights_of(profile, _granted(chosen))):
+    for right in rights:
         by_place.setdefault(right.namespace, []).append(right)
-    for place, rights in by_place.items():
-        bodies += _role(place, rights, subject)
+    for place, some in by_place.items():
+        bodies += _role(place, some, subject)
+    bodies += drain.account() if Permission("patch", "nodes") in rights else []
     return yaml.safe_dump_all(bodies, sort_keys=False, width=_WIDTH)
 
 
 def _granted(chosen: Iterable[str]) -> list[str]:
     """With the uses that no run demands before it begins."""
     found = [*chosen, *_WELCOME]
-    return [*found, "crashes", "rollouts"] if "faults" in found else found
+    return [*found, *_WITH_FAULTS] if "faults" in found else found
 
 
 @cache
@@ -135,6 +143,9 @@ def _places(profile: Profile) -> dict[str, str | None]:
     places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
     places |= {"web_anywhere": None} if profile.web else {}
     places |= {"clusters": None} if profile.own.get("clusters") else {}
+    places |= {"agent": NAMESPACE} if profile.allow.node_agent else {}
+    if not (profile.lacks.evict or profile.lacks.destructive):
+        places |= {"nodes": None} | ({"all_pods": None} if profile.allow.drain else {})
     for site in profile.web.values():
         if not (site.address or site.service):
             places["entrance"] = site.entrance

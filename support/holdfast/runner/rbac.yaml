@@ -4,6 +4,8 @@
 # `web`, `quota` and `daemonsets` are `system` again, for a profile that has such a thing; `pull_secret` and
 # `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `web_anywhere` and `clusters` are
 # `cluster` again, for a website and for a system that is given namespaces as its clusters.
+# `agent` is `own` again with allow.node_agent; `nodes` is `cluster` again where a node may be drained, and `all_pods`
+# with allow.drain.
 # A store adds what it needs itself: `rbac()` of its section.
 
 look:  # every run: read the system, ask it from inside, bring the observer
@@ -71,6 +73,17 @@ crashes:  # printed with `faults`. Without it, only a crash that no shell in the
     get: [pods, pods/exec]
     create: [pods/exec]
     patch: [pods/ephemeralcontainers]
+
+drains:  # printed with `faults`, as is the account of the Job that uncordons. Without it, only drains are skipped
+  nodes:
+    get patch: [nodes]
+  all_pods:
+    list: [pods]
+    create: [pods/eviction]
+
+node_agent:  # printed with `faults`, and the namespace then admits privileged pods. Without it, only its faults are skipped
+  agent:
+    get create: [pods/exec]
 
 fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of their own, whose name is made for them
   cluster:

@@ -28,7 +28,7 @@ from holdfast.profiles.stores import CACHE, DATABASE, KINDS
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.quota import quota
 from holdfast.report.labels import system_of
-from holdfast.scenario import incident, refusals
+from holdfast.scenario import disturbances, incident, refusals
 from holdfast.scenario.victim import Victim, merged
 from holdfast.stores import words as store_words
 from holdfast.web import visitors
@@ -135,7 +135,7 @@ def _listed(system: str) -> Scope:
 
 def _of_all(scope: Scope) -> Words:
     """The words that belong to no system."""
-    named = _parts(scope)
+    named, victims = _parts(scope), _general_victims(scope)
     of_stores = [*map(store_words.words, (DATABASE, CACHE)), *(KINDS[key].words for key in scope.kinds)]
     others: Words = {
         "Part": named,
@@ -151,7 +151,8 @@ def _of_all(scope: Scope) -> Words:
         "Callers": network_policies.CALLERS,
         "Targets": network_policies.TARGETS,
         "Load": nodes.LOADS,
-        **_of_victims(_general_victims(scope)),
+        **_of_victims(victims),
+        "Trouble": [*_of_victims(victims)["Trouble"], *disturbances.troubles(named)],
         "Moment": list(dependencies.MOMENTS),
         "Times": call_counts.TIMES,
         "Reason": list(refusals.OF_THE_PLATFORM),

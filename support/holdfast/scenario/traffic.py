@@ -68,6 +68,7 @@ class Traffic:
     most: float = 0.0  # attempts per second to which it may speed up, as far as the target takes them; 0: it does not
     dense: bool = False  # whether it is cheap enough for that while a fault is in effect, too
     goes_on: bool = False  # whether it runs on after a verdict, for the promises that are judged later
+    patience: float = 0.0  # seconds for which each answer is waited for, where that is known
     _allowed: tuple[float, bool] = (0.0, False)  # what the observer was last told
 
     # Hooks for a system's own traffic.

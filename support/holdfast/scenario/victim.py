@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from holdfast.base.waiting import Unknown
+from holdfast.scenario import disturbances
+from holdfast.scenario.disturbances import CUT_OFF, Aim, Maker
 from holdfast.scenario.world import World
 
 Loss = Callable[[World], None]
@@ -14,6 +16,8 @@ Trouble = Callable[[World, float], None]
 # The kinds of loss that the components know, by the words of the features. What crashes is started again in its place;
 # what is killed without warning is gone, and another one has to be made.
 CRASHES, REMOVED, SHUT_DOWN = "crashes", "is killed without warning", "is shut down"
+
+IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that say by how much
 
 LOSSES = {CRASHES: "killed", REMOVED: "deleted", SHUT_DOWN: "deleted gently"}
 
@@ -25,6 +29,7 @@ class Victim:
     name: str
     losses: Mapping[str, Loss] = field(default_factory=dict)
     troubles: Mapping[str, Trouble] = field(default_factory=dict)
+    aim: Aim | None = None  # where it is some pods: their packets can be dropped and delayed, too
 
     def lose(self, world: World, loss: str) -> None:
         """Lets it happen once. Raises Unknown with what is possible when this is not."""
@@ -36,17 +41,30 @@ class Victim:
         """Lets it last for so long. Raises Unknown with what is possible when this is not."""
         if why := self.impossible(trouble=trouble):
             raise Unknown(why)
-        self.troubles[trouble](world, seconds)
+        if trouble in self.troubles:
+            self.troubles[trouble](world, seconds)
+        else:
+            self.disturb(world, disturbances.cut_off(trouble.removeprefix(CUT_OFF), seconds))
+
+    def disturb(self, world: World, make: Maker) -> None:
+        """By the node agent. Raises Skipped where that may not run, and Unknown unless this is some pods."""
+        if self.aim is None:
+            raise Unknown(self.impossible(trouble=IN_THE_NETWORK))
+        disturbances.hands(world.installation)
+        self.aim(world, make)
 
     def impossible(self, loss: str = "", trouble: str = "") -> str:
         """Why this loss or trouble cannot happen to it; empty when it can."""
         if loss and loss not in self.losses:
             return self._possible(loss)
+        if self.aim and (trouble.startswith(CUT_OFF) or trouble == IN_THE_NETWORK):
+            return ""
         return self._possible(f"{trouble} for some time") if trouble and trouble not in self.troubles else ""
 
     def fates(self) -> list[str]:
         """Everything that can happen to it."""
-        return [*self.losses, *(f"{trouble} for ... seconds" for trouble in self.troubles)]
+        troubles = [*self.troubles, *([f"{CUT_OFF}...", IN_THE_NETWORK] if self.aim else [])]
+        return [*self.losses, *(f"{trouble} for ... seconds" for trouble in troubles)]
 
     def _possible(self, refused: str) -> str:
         return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
@@ -75,5 +93,6 @@ def merged(victims: Iterable[Victim]) -> list[Victim]:
     found: dict[str, Victim] = {}
     for one in victims:
         known = found.get(one.name, one)
-        found[one.name] = Victim(one.name, {**known.losses, **one.losses}, {**known.troubles, **one.troubles})
+        losses, troubles = {**known.losses, **one.losses}, {**known.troubles, **one.troubles}
+        found[one.name] = Victim(one.name, losses, troubles, one.aim or known.aim)
     return list(found.values())

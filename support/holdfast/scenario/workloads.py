@@ -13,8 +13,10 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import history
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.node_agent.effects import ContainersFrozen
+from holdfast.faults.node_agent.fault import Hands, why_no_agent
 from holdfast.faults.pods import PodDeleted
-from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.processes import Place, ProcessesFrozen, unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import Cluster, Json, NotFound
@@ -317,8 +319,14 @@ class Workload:
         return self.stopped([last], seconds, len(numbers) - 1), last
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """SIGSTOP for these pods; they resume by themselves after `seconds`."""
-        return ProcessesFrozen([self.place(pod) for pod in pods], self.processes, seconds)
+        """SIGSTOP for these pods, or the node agent where no shell can send that; they resume after `seconds`."""
+        system, places = self.system, [self.place(pod) for pod in pods]
+        if not why_no_agent(system.cluster, system.profile) and (
+            system.profile.lacks.exec or any(unstoppable(system.cluster, one, self.processes) for one in places)
+        ):
+            hands, names = Hands(system.run, system.profile.observer), [pod.name for pod in pods]
+            return ContainersFrozen(hands, system.namespace, names, seconds, self.entry.container)
+        return ProcessesFrozen(places, self.processes, seconds)
 
 
 def all_pods(system: Installation) -> list[Pod]:

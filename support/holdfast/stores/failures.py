@@ -10,14 +10,15 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled
-from holdfast.faults.nodes import NodeCutOff, NodePowerOff
+from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
-from holdfast.faults.volumes import VolumeFull
 from holdfast.observer import recovery_budget
 from holdfast.observer.downtime import Moment
-from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector, node_faults
+from holdfast.scenario import disturbances
+from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector
 from holdfast.scenario.incident import let_happen
+from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, Failover, SecondFailure, begin
 from holdfast.stores.leaders import demand_one_leader, refuse_loss
@@ -56,7 +57,7 @@ def freeze(world: World, noun: str, whom: Literal["primary", "replicas", "all"],
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     fault = store.frozen(pods, seconds)
-    if whom == "primary" and isinstance(fault, ProcessesFrozen):
+    if whom == "primary" and isinstance(fault, ProcessesFrozen | ContainersFrozen):
         fault.timing = store.await_worst_moment
     return incident.strike(fault, incident.budget("takeover"), pods)
 
@@ -74,25 +75,29 @@ def freeze_follower(world: World, noun: str, role: Literal["synchronous", "other
 
 
 def fill_volume(world: World, noun: str, seconds: float) -> Failover:
-    """The primary's volume has no space left. Raises Unknown when the profile names no volume."""
+    """The primary's volume has no space left. Raises Unknown when it is not known which that is."""
     incident = begin(world, noun)
-    incident.shows_late, volume = True, incident.store.entry.volume
-    if volume is None:
-        raise Unknown(f"the profile does not say where a member of the {noun} has its volume (key `volume`)")
-    fault = VolumeFull(incident.store.place(incident.leader), volume.path, seconds)
-    return incident.strike(fault, incident.budget("restart"))
+    incident.shows_late = True
+    return incident.strike(disturbances.full(seconds)(incident.store, [incident.leader]), incident.budget("restart"))
+
+
+def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failover:
+    """Packets of the primary's pod are dropped or delayed."""
+    incident = begin(world, noun)
+    incident.missing = "missing after the network was whole again"
+    return incident.strike(make(incident.store, [incident.leader]), incident.budget("takeover"))
 
 
 def cut_power(world: World, noun: str) -> Failover:
     incident = begin(world, noun)
-    return _lose_node(incident, NodePowerOff(node_faults(world), incident.leader.node, _NODE_BACK_S))
+    return _lose_node(incident, node_lost(world, incident.leader.node, _NODE_BACK_S, "power-off"))
 
 
 def cut_off(world: World, noun: str, seconds: float) -> Failover:
     """The primary's node is cut off from the others in both directions."""
     incident = begin(world, noun)
     incident.missing = "missing after the cut was healed"
-    return _lose_node(incident, NodeCutOff(node_faults(world), incident.leader.node, seconds))
+    return _lose_node(incident, node_lost(world, incident.leader.node, seconds, "cut-off"))
 
 
 def _lose_node(incident: Failover, fault: Fault) -> Failover:
@@ -161,8 +166,10 @@ def restart_all_members(world: World, noun: str) -> None:
 
 
 def leader_off_control_plane(world: World) -> None:
-    """Switches the database over if its primary is on a control plane node, which no fault may hit."""
+    """Switches the database over if its primary is on a control plane node, which no node fault may hit."""
     system = world.installation
+    if world.suite.platform.node_faults is None:  # only its pods will be cut off
+        return
     carrying = {body["metadata"]["name"] for body in system.cluster.list("nodes", labels=_CONTROL_PLANE)}
     if system.database.leading_pod().node in carrying:
         if not system.database.entry.switchover:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
+from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown, throughout
 from holdfast.clients.sql import SqlClient
@@ -79,6 +80,16 @@ class Store(Workload, ABC):
         """Waits until the replicas have applied what the primary has now. The writers have stopped."""
         del leader, replicas
         self.await_rejoin(world, world.suite.limits.rejoin)
+
+    def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+        """Adds a writer on the primary's node to `traffic.others` that keeps its connections. Returns its name."""
+        del traffic, leader
+        raise Skipped(f"holdfast has no writer that keeps its connection to the {self.name}")
+
+    def confirms_alone(self, leader: Pod) -> Sequence[str]:
+        """The settings by which the primary would go on confirming writes when it is cut off."""
+        del leader
+        return self.risks(Deadline(LOOK_S))
 
     def takeover(self) -> RecoveryBudget:
         """How long its live settings allow for replacing a silent primary."""

@@ -38,7 +38,13 @@ def victims(noun: str) -> list[Victim]:
     lost = {word: hit(failures.lose_leader, loss) for word, loss in killed.items()}
     frozen = {whom: {stops: hit(failures.freeze, whom)} for whom in ("primary", "replicas", "all")}
     every = [
-        Victim(f"the leading {member}", lost, frozen["primary"]),
+        Victim(f"the leading {member}", lost, frozen["primary"], hit(failures.disturb_leader)),
+        Victim(f"the disk of the leading {member}", troubles={"is full": hit(failures.fill_volume)}),
+        Victim(
+            f"the machine of the leading {member}",
+            {"loses its power": hit(failures.cut_power)},
+            {"is cut off from the network": hit(failures.cut_off)},
+        ),
         Victim(f"every copy of the {noun}", troubles=frozen["replicas"]),
         Victim(f"every {member}", troubles=frozen["all"]),
     ]
@@ -49,12 +55,6 @@ def victims(noun: str) -> list[Victim]:
         Victim(f"the {noun}", {CRASHES: partial(failures.crash, noun=noun)}),
         Victim(f"the leading {member}", {"hands over to a copy": hit(failures.ask_for_handover)}),
         Victim(f"the new leading {member}", {word: keep(failures.lose_successor, how) for word, how in killed.items()}),
-        Victim(f"the disk of the leading {member}", troubles={"is full": hit(failures.fill_volume)}),
-        Victim(
-            f"the machine of the leading {member}",
-            {"loses its power": hit(failures.cut_power)},
-            {"is cut off from the network": hit(failures.cut_off)},
-        ),
         copy("first", "synchronous"),
         copy("second", "other"),
         Victim(

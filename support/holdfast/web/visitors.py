@@ -22,6 +22,8 @@ if TYPE_CHECKING:  # avoids an import cycle
     from holdfast.web.generic_system import GenericSystem
 
 LOOKS = "looks"
+PATIENT = "patiently using the website"
+_PATIENCE_S = 20.0  # of those customers, for each answer: twice what is promised
 _MOST_LOOKS = 300.0  # per second: each has a new connection, whose port is taken for a minute, and there are 28,000
 _IN_EFFECT = 100  # requests during a fault that a verdict needs
 _ENTRANCE_RATE = 10.0  # requests per second at each ingress address
@@ -108,8 +110,9 @@ def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpPro
     return found
 
 
-def _look(system: GenericSystem, rate: float, sending_s: float = 0.0) -> Visitors:
-    page = replace(_page_probe(system, LOOKS, rate), sending_s=sending_s)
+def _look(system: GenericSystem, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
+    page = _page_probe(system, LOOKS, rate)
+    page = replace(page, sending_s=sending_s, within=max(page.within, patience))
     others = _other_backends(system, page)
     run = system.observer.start(ProbePlan([page, *others.values()], LONGEST_S, yields=True))
     made = Visitors(run, "", LOOKS, beside=[one.name for one in others.values()], system=system, dense=True)
@@ -124,13 +127,20 @@ def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
     return _look(system, rate, _SLOW_LINE_S)
 
 
-def _use(system: GenericSystem, rate: float) -> Traffic:
+def _use(system: GenericSystem, rate: float, patience: float = 0.0) -> Traffic:
     """The profile's journey; pages where it has none."""
     site = system.profile.site
     if not (usual := site.usual):
-        return _look(system, rate)
+        return _look(system, rate, patience=patience)
     refuse_if_blocked(system, [open_page(system.website, site)])
-    return repeated.start_usual(system, *usual, rate)
+    return repeated.start_usual(system, *usual, rate, patience)
+
+
+def _use_patiently(system: GenericSystem, rate: float) -> Traffic:
+    """Never denser during a fault: every request may hang."""
+    made = _use(system, rate, _PATIENCE_S)
+    made.patience, made.dense = _PATIENCE_S, False
+    return made
 
 
 def _write(system: GenericSystem, rate: float) -> Traffic:
@@ -148,6 +158,7 @@ DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Traffic], float]] = {
     "looking at pages as usual": (_look, 10.0),
     "writing": (_write, repeated.RATE),
     "using the website": (_use, repeated.RATE),
+    PATIENT: (_use_patiently, 5.0),
 }
 
 

@@ -5,11 +5,14 @@ from __future__ import annotations
 import secrets
 from typing import cast
 
+from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.clients.reachability import Way
+from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.policies import ConnectionKill, PolicyPartition
-from holdfast.faults.processes import ProcessesFrozen
+from holdfast.faults.processes import ProcessesFrozen, unstoppable
 from holdfast.profiles.stores import DATABASE
+from holdfast.scenario import disturbances
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
@@ -27,6 +30,14 @@ def freeze_supervisor(world: World, seconds: float) -> Failover:
     """Freezes only the primary's manager: clients notice when its lease has expired, or later."""
     if not world.installation.database.entry.manager_port:
         raise Unknown("no failover manager runs in the pods of the database")
+    database = world.installation.database
+    if (
+        database.system.profile.allow.node_agent
+        and (  # for whose sake @needs.freezing has not skipped it
+            why := unstoppable(database.system.cluster, database.place(database.leading_pod()), database.processes[:1])
+        )
+    ):
+        raise Skipped(f"the node agent freezes whole containers only, and {why}")
     incident = cast(PostgresFailover, begin(world, DATABASE))
     incident.shows_late, incident.missing = True, "lost after the supervisor froze"
     place = world.installation.database.place(incident.leader)
@@ -35,10 +46,16 @@ def freeze_supervisor(world: World, seconds: float) -> Failover:
 
 
 def cut_application_off(world: World, seconds: float) -> Failover:
-    """Partitions every application pod from every database member; the members still reach each other."""
+    """Partitions every application pod from every database member; the members still reach each other.
+
+    Without the node agent: by the NetworkPolicies that admit it, and its connections are ended.
+    """
     incident, system = begin(world, DATABASE), world.installation
     application, database = system.the(Workload, system.application), system.database
     pods, members = application.ready_pods(), database.ready_pods()
+    if not why_no_agent(system.cluster, system.profile):
+        dropped = disturbances.cut_off(database.name, seconds)(application, pods)
+        return incident.strike(dropped, incident.budget("takeover"))
     addresses = ", ".join(f"'{pod.ip}'" for pod in pods)
     query = f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE host(client_addr) IN ({addresses})"  # noqa: S608 (addresses from the cluster)
     psql = ["psql", "--no-psqlrc", "--host=/run/postgresql", "--username=postgres", f"--command={query}"]

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.observer.ledger import StoredRow
-from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic import MINORITY, Traffic
 from holdfast.scenario.victim import Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -27,6 +27,14 @@ class PostgresStore(Postgres):
     def write(self) -> Traffic:
         """Rows into the suite's own table, each on a new connection to the Service for writes."""
         return writer.write(self.system)
+
+    def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+        if not traffic.writes_directly:
+            raise Unknown(
+                'it writes beside holdfast\'s own writers: say "data is being saved in the database ..." first'
+            )
+        writer.write_beside(self.system, traffic, leader, keeps=True)
+        return MINORITY
 
     def try_out(self) -> list[str]:
         """Also on the way of the writers, whose account must be able to make its table."""

@@ -40,16 +40,18 @@ class DirectProbe(LedgerProbe):
         self._idle: deque[tuple[float, Connection]] = deque()  # with the moment at which each was asked for
         self._opening, self._opened = 0, -math.inf  # extra attempts on a new connection, and when the last began
         self._busy = 0  # statements under way
-        self._wanted_until = 0.0  # connections are kept only while extra attempts come
+        self._keeps = bool(spec.get("keeps"))  # whether steady attempts, too, use a connection for as long as it works
+        self._fresh_s = math.inf if self._keeps else _FRESH_S
+        self._wanted_until = math.inf if self._keeps else 0.0  # else they are kept only while extra attempts come
 
     async def attempt(self, seq: int) -> Result:
         asked = time.monotonic()
-        connection = await self._connect()
+        connection = self._idle.pop()[1] if self._keeps and self._idle else await self._connect()
         return connection if isinstance(connection, Result) else await self._use(connection, asked, seq)
 
     async def extra(self, seq: int) -> Result:
         """Opens a connection only sparingly: a server that is slow to accept them would get more and more."""
-        self._wanted_until = time.monotonic() + _FRESH_S
+        self._wanted_until = time.monotonic() + self._fresh_s
         self._tidy()
         if not self._idle and self._may_open() and (error := await self._unreachable()):
             return Result("fail", f"not connected: {error}")
@@ -94,7 +96,7 @@ class DirectProbe(LedgerProbe):
     def _tidy(self) -> None:
         """Closes all but the newest fresh connections, which it leaves in the order of their age."""
         self._idle = deque(sorted(self._idle, key=lambda one: one[0]))
-        while self._idle and (len(self._idle) > _SPARE or self._idle[0][0] < time.monotonic() - _FRESH_S):
+        while self._idle and (len(self._idle) > _SPARE or self._idle[0][0] < time.monotonic() - self._fresh_s):
             self._idle.popleft()[1].close()
 
     async def _connect(self) -> Connection | Result:

@@ -41,6 +41,7 @@ class DirectProbe:
     connect_s: float = 1.0  # seconds until connected
     statement_s: float = 2.0  # seconds until confirmed
     tls: Mapping[str, str] | None = field(default=None, repr=False)
+    keeps: bool = False  # whether it uses a connection for as long as that works
 
     def spec(self) -> Spec:
         """The agent's form of it. SCRAM takes milliseconds of CPU, for which other probes must not wait."""
@@ -88,8 +89,8 @@ def _has_little_cpu(database: Postgres) -> bool:
     return any(amount(one.get("limits", {}).get("cpu", 1)) < _LITTLE_CPU for one in own)
 
 
-def write_beside(system: Installation, traffic: Traffic, pod: Pod) -> None:
+def write_beside(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:
     """Starts a writer on a member's own node that writes directly to that member."""
-    probe = direct_probe(system, MINORITY, pod.ip, traffic.ledger)
+    probe = replace(direct_probe(system, MINORITY, pod.ip, traffic.ledger), keeps=keeps)
     traffic.must_write.append(MINORITY)
     traffic.others.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))

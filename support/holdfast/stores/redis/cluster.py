@@ -12,6 +12,7 @@ from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, Final
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
+from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import mounts_only_ephemeral
@@ -247,9 +248,9 @@ class Redis(Answering, Store):
         return "keeps nothing on disk, neither an append-only file nor snapshots"
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """Falls back to CLIENT PAUSE where no signal can stop the servers; but that leaves the cluster bus alive."""
+        """Falls back to CLIENT PAUSE where nothing else can stop the servers; but that leaves the cluster bus alive."""
         found = (unstoppable(self.system.cluster, self.place(pod), self.processes) for pod in pods)
-        if not (why := next(filter(None, found), "")):
+        if not why_no_agent(self.system.cluster, self.system.profile) or not (why := next(filter(None, found), "")):
             return super().frozen(pods, seconds)
         if self.entry.cluster:
             raise Skipped(why)

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
+from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import instances, is_ready
@@ -28,6 +29,14 @@ class RedisStore(Redis):
 
     def write(self) -> Traffic:
         return writer.write_copied(self.system)
+
+    def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+        return writer.write_beside(self, traffic, leader)
+
+    def confirms_alone(self, leader: Pod) -> Sequence[str]:
+        least, lag = (self.setting(leader, name) for name in ("min-replicas-to-write", "min-replicas-max-lag"))
+        told = f" (min-replicas-to-write {least}, min-replicas-max-lag {lag})" if least else ""
+        return [f"the master confirms writes without any replica{told}"]
 
     def try_out(self) -> list[str]:
         """Also at the address at which programs are told to write, and under one of the suite's keys."""
@@ -82,6 +91,8 @@ class RedisStore(Redis):
 def _why_none_can_hang(cluster: Cluster, profile: Profile) -> str:
     """Only in Cluster mode: any other server can pause its clients."""
     home = profile.cluster.namespace
+    if not why_no_agent(cluster, profile):
+        return ""
     for entry in (one for one in profile.section(CACHE).values() if getattr(one, "cluster", None)):
         for body in [body for body in instances(cluster, home, entry) if is_ready(body)][:1]:
             place = Place(home, body["metadata"]["name"], entry.container, entry.port)

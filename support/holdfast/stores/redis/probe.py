@@ -28,19 +28,29 @@ class CacheProbe(LedgerProbe):
         self._login = Login.of(spec)
         self._login_of_asked = self._login if self._slot is not None else Login.of(spec.get("watcher_login", {}))
         self._prefix, self._waits = str(spec.get("prefix", "hf:")), bool(spec.get("waits", True))
+        self._keeps, self._idle = bool(spec.get("keeps")), list[Redis]()  # connections, for as long as they work
 
     async def attempt(self, seq: int) -> Result:
         end = asyncio.get_running_loop().time() + self.within
         try:
             async with asyncio.timeout_at(end):
                 host, port = (self.names.address(self._host[0]), self._host[1]) if self._host else await self._find(seq)
-                connection = await Redis.connect(host, port, self._login)
+                connection = self._idle.pop() if self._idle else await Redis.connect(host, port, self._login)
         except (OSError, EOFError, TimeoutError, Refused) as error:
             return Result("fail", f"not connected: {str(error) or 'time is over'}")
+        result = None
         try:
-            return await self._write(connection, seq, end, "" if self._host else short_name(host))
+            result = await self._write(connection, seq, end, "" if self._host else short_name(host))
         finally:
-            connection.close()
+            if self._keeps and result and result.outcome != "info":
+                self._idle.append(connection)
+            else:
+                connection.close()
+        return result
+
+    def close(self) -> None:
+        while self._idle:
+            self._idle.pop().close()
 
     async def _find(self, seq: int) -> Place:
         first = seq % len(self._asked)

@@ -23,6 +23,7 @@ from holdfast.stores.redis.cluster import Redis, redis_of
 from holdfast.stores.redis.view import CacheView
 
 _PROBE = f"{__package__}.probe"
+_BESIDE = "beside"  # the name of a probe
 _RATE = 20.0  # steady writes per second
 _KEYS_AT_ONCE = 500  # keys read with one command
 
@@ -55,6 +56,16 @@ def write_copied(system: Installation) -> Traffic:
     settings = {**redis.login, **_way(redis, view), "prefix": redis.key(""), "waits": bool(redis.entry.failover)}
     probe = StoreProbe(_PROBE, CACHE, system.capped(_RATE), ledger, settings)
     return CacheWriters(system.observer.start(ProbePlan([probe], LONGEST_S)), ledger, CACHE, members=redis)
+
+
+def write_beside(redis: Redis, traffic: Traffic, master: Pod) -> str:
+    """A writer on the master's node that is content with its OK, as most programs are. It is not in the ledger."""
+    host, rate = with_port(master.ip, redis.entry.port), redis.system.capped(_RATE)
+    settings = {**redis.login, "host": host, "prefix": redis.key(""), "waits": False, "keeps": True}
+    probe = StoreProbe(_PROBE, _BESIDE, rate, traffic.ledger, settings)
+    traffic.titles = {**traffic.titles, _BESIDE: "writes on its node"}
+    traffic.others.append(redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node))
+    return _BESIDE
 
 
 def _way(redis: Redis, view: CacheView) -> dict[str, Any]:

@@ -140,8 +140,10 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
     return begun[0]
 
 
-def start_usual(system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float) -> Journeys:
-    """The journey of the profile. Raises Unknown as `start` does."""
+def start_usual(
+    system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float, patience: float = 0.0
+) -> Journeys:
+    """The journey of the profile; no timeout is shorter than `patience` seconds. Raises Unknown as `start` does."""
     customer = Customer(system, actions)
     for sentence in journey.first:
         try:
@@ -151,6 +153,8 @@ def start_usual(system: Installation, actions: Mapping[str, Action], journey: Jo
     made = customer.script(repeated=True)
     for sentence in journey.again:
         made.add(script.said_in(actions, sentence), _WHO)
+    for step in made.steps:
+        step["timeout_s"] = max(step["timeout_s"], patience)
     return start(customer, made, " and ".join(journey.again), rate)
 
 

@@ -1,0 +1,124 @@
+"""A node is drained under traffic: whether it becomes empty, and what holds it up."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from holdfast.base.errors import Skipped
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
+from holdfast.checks import places
+from holdfast.faults.drain import NodeDrained, why_no_drain
+from holdfast.faults.node_agent.fault import Hands
+from holdfast.report.attach import attach_table
+from holdfast.report.caveats import attach_caveat
+from holdfast.scenario import disturbances
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.victim import Victim, strike
+from holdfast.scenario.world import World
+from holdfast.stores.failover import MEMBERS, begin
+from holdfast.workloads.replacement import begin_to_count
+
+EMPTIED = "is emptied for maintenance"
+LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the drain, and time to judge it
+_EMPTY_S = 300.0  # for which terminating pods are waited for before anything is judged
+_REFUSED_S = 60.0  # and refused evictions: an operator first moves its primary away
+_BUDGET = "DisruptionBudget"
+
+
+@dataclass(frozen=True, slots=True)
+class Drain:
+    """The scenario's drain, and when it began on the suite's clock."""
+
+    fault: NodeDrained
+    at: float
+
+    def own(self) -> list[str]:
+        """The system's pods that are still on the node."""
+        return [name for home, name in self.fault.staying if self.fault.is_own((home, name))]
+
+    def obstacles(self) -> list[str]:
+        """Why they are. Raises Unknown when an eviction fails for another reason than a PodDisruptionBudget."""
+        found = []
+        for name in self.own():
+            error = self.fault.refused.get((self.fault.namespace, name))
+            if error is None:
+                found.append(f"{name} is still terminating")
+            elif _BUDGET in error.causes or _BUDGET in error.message:
+                why = error.causes.get(_BUDGET, error.message)
+                found.append(f"a PodDisruptionBudget blocks maintenance: {name} may not be evicted ({why})")
+            else:
+                raise Unknown(f"the eviction of {name} fails: {error}")
+        return found
+
+
+def empty_leaders_node(world: World, noun: str) -> Incident:
+    """That of a store's primary."""
+    _demand_allowed(world)
+    incident = begin(world, noun)
+    incident.missing = "missing after the maintenance"
+    return _empty(incident, incident.leader.node)
+
+
+def empty_websites_node(world: World) -> Incident:
+    """See `places.choose`."""
+    _demand_allowed(world)
+    node, only_there = places.node_with_website(world.installation)
+    begin_to_count(world)
+    causes = [f"{node} alone had {name}" for name in only_there]
+    return _empty(places.LostPlace(world, world.traffic, None, causes=causes), node)
+
+
+def _demand_allowed(world: World) -> None:
+    if why := why_no_drain(world.installation.cluster, world.installation.profile):
+        raise Skipped(why)
+
+
+def _empty(incident: Incident, node: str) -> Incident:
+    """Returns when the node is empty or the drain is held up: an eviction may come late, and its outage with it."""
+    world, system = incident.world, incident.system
+    pods, hands = disturbances.system_on(world, [node]), Hands(system.run, system.profile.observer)
+    names, everybody = [pod.name for pod in pods], bool(system.profile.allow.drain)
+    fault = NodeDrained(hands, node, system.namespace, names, LONGEST_S, everybody)
+    incident.strike(fault, hit=pods).ends_early = True
+    world.things.put(drain := Drain(fault, incident.at))
+
+    def moving(_: Deadline) -> list[str]:
+        waited = SYSTEM_CLOCK.now() - drain.at
+        stuck = {name for _, name in fault.refused.copy()} if waited > _REFUSED_S else set()
+        return [name for name in drain.own() if name not in stuck] if waited < _EMPTY_S else []
+
+    still: ComplaintMatcher[list[str]] = without_complaints("no pod on its way", list)
+    world.eventually(moving, still, LONGEST_S, "The drain must go on", pause=briskly(0.5), must_take_it=True)
+    if drain.own():
+        incident.traffic.thin_out()
+        world.remarks.append(f"The machine was not empty yet when the next step began: {', '.join(drain.own())}.")
+    return incident
+
+
+def demand_empty(world: World, limit: float) -> None:
+    """Raises Broken unless all pods of the system have left the node in time. Other teams' pods are not its promise."""
+    drain = world.things.get(Drain)
+    fault, reason = drain.fault, f"The machine could not be emptied for maintenance within {limit:g} s"
+    if limit > LONGEST_S - _REFUSED_S:
+        raise Unknown(f"a drain is given up after {LONGEST_S - _REFUSED_S:g} s: promise no more than that")
+    gone: ComplaintMatcher[Sequence[str]] = without_complaints("no pod of the system on the node", list)
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - drain.at))
+    world.eventually(lambda _: drain.obstacles(), gone, left, reason, must_take_it=True)
+    took = (fault.emptied or SYSTEM_CLOCK.now()) - drain.at
+    rows = [("node", fault.machine), ("evicted", ", ".join(fault.pods)), ("empty after", f"{took:.0f} s")]
+    attach_table("The drain", ["figure", "value"], [*rows, ("promised", f"{limit:g} s")])
+    if took > limit:
+        raise Broken(f"{reason}.\nSeen:      {fault.machine} was empty after {took:.0f} s")
+    if held := ["/".join(pod) for pod in fault.staying if pod in fault.refused]:
+        attach_caveat(f"Pods of other teams could not be evicted from {fault.machine}: {', '.join(held)}.")
+
+
+VICTIMS = [
+    Victim("a machine with an instance of the website", {EMPTIED: strike(empty_websites_node)}),
+    *(
+        Victim(f"the machine of the leading {member}", {EMPTIED: strike(empty_leaders_node, noun)})
+        for noun, member in MEMBERS.items()
+    ),
+]

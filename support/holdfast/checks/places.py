@@ -1,0 +1,82 @@
+"""Which node or zone a fault takes from a website, and the loss of a zone."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import Unknown
+from holdfast.kube import Json
+from holdfast.kube.workloads import is_schedulable
+from holdfast.scenario import disturbances, lost_nodes
+from holdfast.scenario.fault_injection import warm_up
+from holdfast.scenario.incident import WorkloadIncident
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.world import World
+from holdfast.stores.store import Store
+
+ZONE = "topology.kubernetes.io/zone"
+
+
+@dataclass(slots=True)
+class LostPlace(WorkloadIncident):
+    """A website without a node or a zone. It has shown all when customers are served again."""
+
+    def await_effect(self, within: float) -> bool:
+        self.traffic.settle(self.in_effect, within)
+        return True
+
+
+def zones_of(nodes: Sequence[Json]) -> dict[str, list[str]]:
+    """Zone -> its schedulable nodes."""
+    found: dict[str, list[str]] = {}
+    for node in filter(is_schedulable, nodes):
+        if zone := node["metadata"].get("labels", {}).get(ZONE):
+            found.setdefault(zone, []).append(node["metadata"]["name"])
+    return found
+
+
+def why_no_zones(nodes: Sequence[Json]) -> str:
+    """Empty when there are several."""
+    count = len(zones_of(nodes))
+    return "" if count > 1 else f"needs nodes in two zones, and the label {ZONE} names {'one' if count else 'none'}"
+
+
+def choose(system: Installation, places: Mapping[str, Collection[str]]) -> tuple[str, list[str]]:
+    """The place with most pods of the website, if possible without a store's primary; and what only it has.
+
+    `places`: name -> nodes. Raises Unknown when the website runs in none.
+    """
+    pods = {name: system.parts.ready_pods(name) for name in system.serving}
+    primaries = {one.name: one.leading_pod().node for one in system.workloads if isinstance(one, Store)}
+    counts = {
+        place: sum(pod.node in nodes for some in pods.values() for pod in some) for place, nodes in places.items()
+    }
+    if not any(counts.values()):
+        raise Unknown(f"no ready pod of the website runs in {', '.join(sorted(places))}")
+    held = {place: [name for name, node in primaries.items() if node in nodes] for place, nodes in places.items()}
+    chosen = min(filter(counts.__getitem__, places), key=lambda place: (len(held[place]), -counts[place], place))
+    alone = [name for name, some in pods.items() if all(pod.node in places[chosen] for pod in some)]
+    return chosen, [*alone, *(f"the primary of {name}" for name in held[chosen])]
+
+
+def node_with_website(system: Installation) -> tuple[str, list[str]]:
+    """As `choose`."""
+    return choose(system, {pod.node: [pod.node] for name in system.serving for pod in system.parts.ready_pods(name)})
+
+
+def lose_zone(world: World, seconds: float) -> LostPlace:
+    """Every pod of the system in one zone is cut off. Raises Skipped where there is only one zone."""
+    system, traffic = world.installation, world.traffic
+    if why := why_no_zones(nodes := system.cluster.list("nodes")):
+        raise Skipped(why)
+    disturbances.hands(system)
+    warm_up(world)
+    zones = zones_of(nodes)
+    zone, only_there = choose(system, zones)
+    fault = lost_nodes.pods_lost(world, zones[zone], seconds, f"in the zone {zone}")
+    causes = [f"every pod was in the lost zone {zone}: {name}" for name in only_there if name in system.serving]
+    causes += [f"{name} was in the lost zone {zone}" for name in only_there if name not in system.serving]
+    incident = LostPlace(world, traffic, None, causes=causes, missing="missing after the loss of a zone")
+    return incident.strike(fault, hit=disturbances.system_on(world, zones[zone]))

@@ -1,0 +1,162 @@
+"""What all faults of the node agent share: one agent on each node concerned, armed before the fault is timed."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import threading
+from collections.abc import Callable, Iterable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from typing import ClassVar, TypeVar
+
+from hamcrest import equal_to
+
+from holdfast.base.errors import Skipped, unsafe_target
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.faults.intents import Remedy
+from holdfast.faults.node_agent.job import ArmedJob
+from holdfast.faults.proof import FaultFailed, seen
+from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube.rbac import Permission, lacking
+from holdfast.observer.install import NAMESPACE
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import Source
+
+RIGHTS = (
+    *(Permission(verb, "jobs", NAMESPACE) for verb in ("create", "delete")),
+    Permission("get", "pods", NAMESPACE, "log"),
+    Permission("create", "pods", NAMESPACE, "exec"),
+)
+_SANDBOXED = re.compile("gvisor|runsc|kata|firecracker", re.IGNORECASE)  # their packets and processes pass the node by
+_POD = {"hostPID": True, "automountServiceAccountToken": False, "terminationGracePeriodSeconds": 10}
+_PRIVILEGED = {"privileged": True, "runAsUser": 0, "runAsNonRoot": False}
+_END_S = 3.0  # seconds for the word to end; then the deletion of the Job does it
+_AT_ONCE = 64  # nodes
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+
+def why_no_agent(cluster: Cluster, profile: Profile) -> str:
+    """Why the node agent may not run; empty when it may."""
+    if not profile.allow.node_agent:
+        return (
+            "it needs the node agent, a privileged pod, which the profile does not allow (`allow: {node_agent: ...}`)"
+        )
+    if missing := lacking(cluster, RIGHTS):
+        return f"it needs the node agent, and this account may not {missing[0]}: `holdfast rights` prints the roles"
+    return ""
+
+
+@dataclass(frozen=True, slots=True)
+class Hands:
+    """Whose Jobs they are, and where their image comes from."""
+
+    run: str
+    source: Source
+
+
+@dataclass
+class AgentFault:
+    """One effect in these pods for `seconds`. A subclass says what the agent must know of each pod."""
+
+    hands: Hands
+    namespace: str
+    pods: Sequence[str]
+    seconds: float
+    timing: Callable[[], None] = field(default=lambda: None, kw_only=True, compare=False)  # waits for the right moment
+    effect: ClassVar[str]
+    _plans: dict[str, dict[str, Json]] = field(default_factory=dict, init=False)  # node -> pod -> plan
+    _jobs: dict[str, ArmedJob] = field(default_factory=dict, init=False)
+    _until: float = field(default=0.0, init=False)
+    _ended: bool = field(default=False, init=False)
+    _trouble: list[str] = field(default_factory=list, init=False)
+    _ending: threading.Lock = field(default_factory=threading.Lock, init=False, compare=False)
+
+    def plan_of(self, cluster: Cluster, pod: Json) -> Json:
+        """Raises Skipped where the fault cannot work."""
+        raise NotImplementedError
+
+    @property
+    def named(self) -> str:
+        return f"{self.namespace}/{', '.join(self.pods)}"
+
+    def rights(self) -> Sequence[Permission]:
+        return RIGHTS
+
+    def precheck(self, cluster: Cluster) -> str:
+        self._plans = {}
+        for name in self.pods:
+            pod = cluster.get("pods", name, self.namespace)
+            if pod.get("status", {}).get("phase") != "Running":
+                raise unsafe_target(f"The pod {name} does not run.", "Wait until the system is whole.")
+            if _SANDBOXED.search(runtime := pod["spec"].get("runtimeClassName", "")):
+                raise Skipped(f"{name} runs in a sandbox ({runtime}), into which the node agent cannot reach")
+            self._plans.setdefault(pod["spec"]["nodeName"], {})[name] = self.plan_of(cluster, pod)
+        self._jobs = {node: ArmedJob("agent", self.hands.run, self.hands.source) for node in self._plans}
+        return f"running on {', '.join(self._plans)}"
+
+    def remedies(self) -> Sequence[Remedy]:
+        return [job.remedy for job in self._jobs.values()]
+
+    def arm(self, cluster: Cluster, image: str) -> None:
+        del image
+
+        def start(node: str) -> None:
+            plan = {"effect": self.effect, "seconds": self.seconds, "pods": self._plans[node]}
+            self._jobs[node].start(cluster, plan, _POD | {"nodeName": node}, _PRIVILEGED)
+
+        try:
+            _at_once(start, self._jobs)
+            self.timing()
+        except BaseException as error:
+            with contextlib.suppress(ApiError):  # then they give up by themselves
+                _at_once(lambda job: job.remove(cluster), self._jobs.values())
+            if isinstance(error, Skipped):
+                raise Skipped(f"the node agent cannot do it: {error}") from error
+            raise
+
+    def inject(self, cluster: Cluster) -> None:
+        self._until = SYSTEM_CLOCK.now() + self.seconds
+        _at_once(lambda job: job.ask(cluster, "begin"), self._jobs.values())
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        proofs: dict[str, str] = {}
+
+        def look(_: Deadline) -> list[str]:
+            for answer in _at_once(lambda job: job.ask(cluster, "proof"), self._jobs.values()):
+                proofs.update({pod: proof for pod, proof in answer["proofs"].items() if proof})
+            return [pod for pod in self.pods if pod not in proofs]
+
+        seen(look, equal_to([]), min(within, self.seconds), f"The fault must show its effect in each of {self.named}")
+        return "by the node agent; " + "; ".join(f"{pod}: {proof}" for pod, proof in proofs.items())
+
+    def revert(self, cluster: Cluster) -> None:
+        """Thread-safe. An agent that was told to end begins nothing any more."""
+        with self._ending:
+            if not self._ended:
+                self._trouble = list(filter(None, _at_once(lambda job: self._end(cluster, job), self._jobs.values())))
+                self._ended = True
+            _at_once(lambda job: job.remove(cluster), self._jobs.values())
+
+    def _end(self, cluster: Cluster, job: ArmedJob) -> str:
+        try:
+            left = job.ask(cluster, "end", _END_S)["left"]
+        except (FaultFailed, ApiError) as error:
+            early = SYSTEM_CLOCK.now() < self._until
+            return f"the node agent was lost, so the fault may have ended too early ({error})" if early else ""
+        return f"the fault goes on in {', '.join(left)}" if left else ""
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Their pods are not waited for: they hold nothing any more."""
+        del cluster, within
+        if self._trouble:
+            trouble, self._trouble = self._trouble, []
+            raise FaultFailed("; ".join(trouble))
+        return f"the node agent has ended it in {self.named}"
+
+
+def _at_once(act: Callable[[T], R], things: Iterable[T]) -> list[R]:
+    with ThreadPoolExecutor(_AT_ONCE) as pool:
+        return list(pool.map(act, things))

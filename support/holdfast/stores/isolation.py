@@ -1,0 +1,88 @@
+"""A primary that is cut off, and a client that still reaches it: how long that one has its writes confirmed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from holdfast.base.expect import expect
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Unknown
+from holdfast.observer.attempts import Attempt
+from holdfast.observer.downtime import Moment
+from holdfast.report.attach import attach_table
+from holdfast.scenario.incident import wait_until
+from holdfast.scenario.world import World
+from holdfast.stores.failover import MEMBERS, Failover
+from holdfast.stores.store import store_of
+
+_SHOW_IT_WORKS = 10  # writes before the fault, and tried after the limit
+_WATCHED_S = 5.0  # seconds beyond the limit
+
+
+@dataclass(frozen=True, slots=True)
+class Beside:
+    """The writer on the primary's node."""
+
+    probe: str
+    leader: str
+    causes: Sequence[str]  # the settings by which the primary would confirm writes alone
+
+
+@dataclass(frozen=True, slots=True)
+class Confirmations:
+    """That writer's attempts while the primary was cut off, which it was at the moment `cut`."""
+
+    attempts: Sequence[Attempt]
+    cut: Moment
+    causes: Sequence[str]
+
+    @property
+    def last(self) -> Attempt | None:
+        return max((one for one in self.attempts if one.ok), key=lambda one: one.end, default=None)
+
+    def __str__(self) -> str:
+        count = sum(one.ok for one in self.attempts)
+        last = f", the last {self.last.end - self.cut.after:.1f} s after the cut" if self.last else ""
+        return f"{count} of {len(self.attempts)} writes confirmed{last}"
+
+
+def keep_connection(world: World, noun: str) -> None:
+    """Starts a writer on the primary's node that uses its connections for as long as they work, as a pool does."""
+    store, traffic = store_of(world.installation, noun), world.traffic
+    leader = store.leading_pod()
+    probe = store.write_beside(traffic, leader)
+    traffic.others[-1].wait_confirmed(_SHOW_IT_WORKS, probe, world.suite.limits.warm_up)
+    world.things.put(Beside(probe, leader.name, store.confirms_alone(leader)))
+
+
+def demand_stopped(world: World, noun: str, limit: float) -> None:
+    """Raises Broken when the primary confirms a write later than `limit` seconds after it was cut off."""
+    incident, beside = Failover.of(world), world.things.get(Beside)
+    traffic, needed = incident.traffic, limit + _WATCHED_S
+    if incident.noun != noun or incident.leader.name != beside.leader:
+        raise Unknown(f"the fault has hit {incident.leader.name}, and the connection leads to {beside.leader}")
+    over = min(incident.cut_short, incident.fault + incident.injection.fault.seconds)
+    if over < incident.in_effect + needed:
+        raise Unknown(f"the cut must last longer than {needed:g} s for this: give it more time, and ask this first")
+    wait_until(world, traffic.run.to_suite_time(incident.in_effect + needed), "The cut must last")
+    attempts = [one for one in traffic.attempts(beside.probe) if incident.in_effect <= one.start and one.end < over]
+    seen = Confirmations(attempts, Moment(incident.fault, incident.in_effect), beside.causes)
+    attach_table("On the side of the cut-off leader", ["figure", "value"], [(beside.leader, str(seen))])
+    expect(seen, end_within(limit), f"The {MEMBERS[noun]} that was cut off still confirmed data after {limit:g} s")
+
+
+def end_within(limit: float) -> ComplaintMatcher[Confirmations]:
+    """Broken only by the lower bound, kept only by the upper one."""
+
+    def complaints(seen: Confirmations) -> list[str]:
+        later = [one for one in seen.attempts if one.start > seen.cut.before + limit]
+        if any(one.ok for one in later):
+            return [*seen.causes, f"the cut-off leader goes on confirming writes: {seen}"]
+        if seen.last and seen.last.end > seen.cut.after + limit:
+            raise Unknown(f"too close to the limit to tell: {seen}")
+        if len(later) < _SHOW_IT_WORKS:
+            raise Unknown(f"only {len(later)} of {_SHOW_IT_WORKS} writes were tried after the limit")
+        return []
+
+    return without_complaints(f"no confirmation later than {limit:g} s after the cut", complaints)
