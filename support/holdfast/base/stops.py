@@ -7,7 +7,8 @@ import os
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-STOPPED = "Not judged: The run was stopped, because"  # how the message of a stopped scenario begins
+BECAUSE = "The run was stopped, because"
+STOPPED = f"Not judged: {BECAUSE}"  # how the message of a stopped scenario begins
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Annotated, Any
 
-from pydantic import Field, create_model
+from pydantic import BeforeValidator, Field, create_model
 
 from holdfast.profiles.differences import Allow, ChangedLimit, KnownDefect, Lacks
 from holdfast.profiles.observer import Source
 from holdfast.profiles.section import Plugged
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
-from holdfast.profiles.stop import StopCondition
+from holdfast.profiles.stop import StopCondition, each_named
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, StoreSection
 from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web as Web
@@ -156,7 +156,7 @@ class Profile(_Stores):
     """what may not be done here, each with the reason"""
     allow: Allow = Allow()
     """what is never done elsewhere, each with the reason"""
-    stop_when: dict[str, StopCondition] = {}
+    stop_when: Annotated[dict[str, StopCondition], BeforeValidator(each_named)] = {}
     """pages and Prometheus queries, each under a name, that end every fault of the run when they turn bad"""
     jobs: int = Field(default=2, ge=1)
     """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""

@@ -18,6 +18,13 @@ _HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [ -~]*", re.ASCII)
 _OTHER_WORDS = {"at_most": "above", "max": "above", "at_least": "below", "min": "below"}
 
 
+def each_named(given: Any) -> Any:
+    """Refuses a list of conditions, and a single one without its name."""
+    if not isinstance(given, dict) or isinstance(given.get("url"), str):
+        raise ValueError("put each condition under a name of your choice, such as {the start page: {url: ...}}")
+    return given
+
+
 class StopCondition(Section):
     """A page that must stay healthy or, with `query`, a Prometheus query that must stay within its bounds."""
 

@@ -16,6 +16,7 @@ from holdfast.base.feature_files import features_of, unreadable
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import settings_from
+from holdfast.base.stops import BECAUSE
 from holdfast.clusters import bring_up, choice, systems
 from holdfast.clusters.existing import EXISTING
 from holdfast.kube import ApiError
@@ -56,6 +57,8 @@ def test(
     steps = Steps()
 
     def tell(words: str) -> None:
+        if words.startswith(BECAUSE):  # a worker's console comes only after its clean-up
+            steps.say(words)
         _notify(notify, messages.text(words), steps)
 
     config = None

@@ -164,7 +164,7 @@ def _of_page(name: str, condition: StopCondition, answer: HttpAnswer) -> Reading
     detail = f"GET {condition.url}: status {answer.status} after {answer.duration:.2f} s"
     if answer.status != condition.status:
         return Reading(name, f"answered with status {answer.status} instead of {condition.status}", detail)
-    if condition.contains not in answer.text:
+    if " ".join(condition.contains.split()) not in " ".join(answer.text.split()):  # any white space is a space
         return Reading(name, f'answered without the words "{condition.contains}"', detail)
     return Reading(name, f"answered with status {answer.status}", detail, trips=False)
 

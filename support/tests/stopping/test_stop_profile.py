@@ -80,6 +80,13 @@ def test_numbers_are_read_as_they_are_meant(tmp_path: Path, written: str, meant:
     assert loaded(tmp_path, AT, "query: up", f"below: {written}").stop_when["errors"].below == meant
 
 
+@pytest.mark.parametrize("written", ["http://shop/", '[{url: "http://shop/"}]', '{url: "http://shop/", status: 200}'])
+def test_each_condition_has_a_name(tmp_path: Path, written: str) -> None:
+    (file := tmp_path / "p.yaml").write_text(f"{HEAD}stop_when: {written}\n")
+    with pytest.raises(Refusal, match="a mistake: stop_when: put each condition under a name"):
+        load_profile(str(file))
+
+
 def test_it_needs_no_further_permission(tmp_path: Path) -> None:
     profile = loaded(tmp_path, AT, "token: monitoring/token")
     plain = profile.model_copy(update={"stop_when": {}})

@@ -94,7 +94,7 @@ def test_any_one_series_trips_and_so_does_no_number(
 @pytest.mark.parametrize(
     ("path", "more", "words"),
     [
-        ("200", {"contains": "is well"}, "goes on"),
+        ("200", {"contains": "is\u00a0well"}, "goes on"),
         ("404", {"status": 404}, "goes on"),
         ("503", {}, "answered with status 503 instead of 200"),
         ("302", {}, "answered with status 302 instead of 200"),

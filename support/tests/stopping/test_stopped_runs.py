@@ -2,21 +2,26 @@
 
 from __future__ import annotations
 
+import shutil
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import pytest
 
 from holdfast.base.errors import ExitCode
+from holdfast.base.progress import Steps
+from holdfast.base.stops import StopNote, Trip
 from holdfast.report import first_page
 from holdfast.report.chat import messages
 from holdfast.report.metrics import read_use
 from holdfast.report.summary import summary
-from holdfast.report.verdict import read_results
+from holdfast.report.verdict import PROMISE_PARAMETER, read_results, result_of
 from holdfast.runner import rerun
 from holdfast.runner.conclusion import promises_in, verdict_of
+from holdfast.runner.in_cluster.run import _Run
 from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
 
-# The real hooks, watch and fault runner. The condition is a file, and a scenario tagged @other has none of its own.
+# The real hooks, watch and fault runner. The condition is a file; @other has none of its own, @anew is as in a new run.
 HOOKS = """
 import os, time
 from types import SimpleNamespace
@@ -31,6 +36,8 @@ def read():
     if os.path.exists("bad"):
         return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.time())
 def before_scenario(context, scenario):
+    if "anew" in scenario.tags:
+        StopNote(results_dir()).remove()
     conditions = None if "other" in scenario.tags else SimpleNamespace(prepare=tuple, read=read)
     watch = stop.StopWatch(StopNote(results_dir()), conditions)
     context.suite = MagicMock(set_up={"": ""}, cluster=SimpleNamespace(mutations=[]), stop=watch)
@@ -84,10 +91,17 @@ def stays(context):
 """
 FEATURE = """
 Feature: Some
-  @disruptive
-  Scenario: stopped
+  @disruptive @anew
+  Scenario Outline: stopped <when>
     When one is broken
-{}
+    And <first>
+    And <then>
+    Examples:
+      | when                   | first                                | then                                   |
+      | in a red step          | one has been broken                  | customers suffer and a ring is missing |
+      | after green steps      | one has been broken                  | customers suffer during the clean-up   |
+      | before a red invariant | the system does not recover          | customers suffer during the clean-up   |
+      | after a red step       | customers suffer during the clean-up | a ring is missing                      |
   @disruptive
   Scenario: next
     When two is broken
@@ -104,29 +118,26 @@ def run(home: Path, feature: str, runner: str, *words: str, well: str = "") -> R
     return behave(home, home, runner, *words, "features", WELL=well, PYTHONPATH=str(Path(__file__).parents[3]))
 
 
-@pytest.mark.parametrize(
-    "steps",
-    [
-        ["customers suffer and a ring is missing"],
-        ["customers suffer during the clean-up"],
-        ["the system does not recover", "customers suffer during the clean-up"],
-        ["customers suffer during the clean-up", "a ring is missing"],
-    ],
-    ids=["in a red step", "after green steps", "before a red invariant", "after a red step"],
-)
-def test_a_stopped_scenario_is_not_judged_and_nothing_more_is_broken(tmp_path: Path, steps: list[str]) -> None:
-    ran = run(tmp_path, FEATURE.format("\n".join(f"    And {one}" for one in steps)), ALONE)
-    assert ran.statuses == {"stopped": "broken", "next": "broken", "harmless": "passed"}, ran.text
+@pytest.fixture(scope="module")
+def stopped(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Path]:
+    return run(home := tmp_path_factory.mktemp("stopped"), FEATURE, ALONE), home
+
+
+def test_a_stopped_scenario_is_not_judged_and_nothing_more_is_broken(stopped: tuple[Ran, Path]) -> None:
+    ran, home = stopped
+    *under_way, later, harmless = read_results(home / "results")
+    told = [(one.status, one.first_line.startswith(f"Not judged: {SENTENCE}")) for one in under_way]
+    assert told == [("broken", True)] * 4, ran.text
+    assert (later.status, harmless.status) == ("broken", "passed")
+    assert "it was not begun" in later.first_line
     assert ran.code == ExitCode.STOPPED
-    assert SENTENCE in ran.text
+    assert ran.text.count(SENTENCE) >= 4
     assert "Traceback" not in ran.text
-    assert [one.name for pattern in ("*.was", "*.on") for one in tmp_path.glob(pattern)] == ["one.was"]
-    assert read_results(tmp_path / "results")[0].first_line.startswith(f"Not judged: {SENTENCE}")
+    assert [one.name for pattern in ("*.was", "*.on") for one in home.glob(pattern)] == ["one.was"]
 
 
-def test_the_report_says_so_and_the_run_can_be_continued(tmp_path: Path) -> None:
-    feature, results = FEATURE.format("    And customers suffer"), tmp_path / "results"
-    run(tmp_path, feature, ALONE)
+def test_the_report_says_so_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
+    results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
     verdict = verdict_of(results)
     page = first_page.render(verdict, promises_in(results), [], [], read_use(tmp_path)).replace("&quot;", '"')
     for told in (page, summary(verdict, []), messages.outcome(verdict, [])):
@@ -134,8 +145,29 @@ def test_the_report_says_so_and_the_run_can_be_continued(tmp_path: Path) -> None
         assert "Why: errors is 2" in told
     assert verdict.lines()[-1].startswith(SENTENCE)
     assert f"<p>{SENTENCE}" in page
-    again = run(tmp_path, feature, ALONE, *rerun.ARGUMENTS, well="yes")
+    again = run(tmp_path, FEATURE.replace(" @anew", ""), ALONE, *rerun.ARGUMENTS, well="yes")
     assert (again.code, (tmp_path / "two.was").exists()) == (ExitCode.OK, True), again.text
+
+
+def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> None:
+    steps = [
+        {"status": status, "parameters": [{"name": PROMISE_PARAMETER, "value": promise}]}
+        for promise, status in (("PG-103", "passed"), ("PG-104", "failed"))
+    ]
+    labels = [{"name": "requirement", "value": one} for one in ("PG-103", "PG-104")]
+    told = {"name": "a", "status": "broken", "labels": labels, "steps": steps}
+    assert [one.status for one in result_of(told).findings()] == ["passed", "failed"]
+    stopped = result_of(told | {"statusDetails": {"message": f"Not judged: {SENTENCE}"}})
+    assert [one.status for one in stopped.findings()] == ["broken"]
+
+
+def test_no_other_pod_goes_on_when_that_of_a_stopped_run_is_lost(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_Run, "_begin", lambda *_: True)
+    monkeypatch.setattr(_Run, "_follow", lambda *_: StopNote(tmp_path).write(Trip('"errors" was 2', "", 0)))
+    job = MagicMock(await_pod=MagicMock(side_effect=["first"]))
+    assert _Run(job, {}, [], {}, tmp_path, Steps()).to_its_end() == ExitCode.STOPPED
 
 
 def test_the_faults_of_other_workers_end_too(tmp_path: Path) -> None:

@@ -1,0 +1,137 @@
+"""A real Prometheus stops real faults within five seconds (HF-14). Nothing here is timed by the run itself."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+import yaml
+from hamcrest import equal_to
+
+from holdfast.base.errors import ExitCode
+from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.waiting import eventually, steadily
+from holdfast.clusters.embedded.layout import HOST_ADDRESS, Node
+from holdfast.faults import intents
+from holdfast.profiles.files import file_of
+from holdfast.profiles.observer import OWN_IMAGE
+from holdfast.runner.conclusion import verdict_of
+from support.tests.acceptance import accounts
+from support.tests.acceptance.conftest import HOLDFAST, Run
+from support.tests.stopping.prometheus import Prometheus, prometheus
+
+pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
+
+HOME, WITHIN_S, LONG_S = "databases", 5.0, 240.0
+FOREIGN = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_CHOSEN_IMAGE": OWN_IMAGE}
+# The host has no route to pods, so they reach it by a NodePort, which masquerades.
+WAY = """
+apiVersion: v1
+kind: Service
+metadata: {{name: stop-test, namespace: default}}
+spec: {{type: NodePort, ports: [{{port: 9090}}]}}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {{name: stop-test, namespace: default, labels: {{kubernetes.io/service-name: stop-test}}}}
+addressType: IPv4
+ports: [{{name: "", port: {port}}}]
+endpoints: [{{addresses: [{host}]}}]
+"""
+
+
+@pytest.fixture(scope="module")
+def delivered(run: Run) -> Iterator[None]:
+    """A set-up that is running already stays."""
+    if accounts.administrator().list("pods", HOME):
+        yield
+        return
+    try:
+        up = run(HOLDFAST, "up", "--with", "patroni")
+        assert up.code == 0, up.trouble
+        yield
+    finally:
+        run(HOLDFAST, "down", "--with", "patroni")
+
+
+@dataclass
+class Watched:
+    metrics: Prometheus
+    profile: Path
+
+    def stop(self, folder: Path, scenario: str, active: Callable[[], bool], *more: str) -> None:
+        """Runs a scenario, trips the condition while its fault is `active`, and times the end of that."""
+        self.metrics.set("errors", 0.01)
+        own = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN_DIR": str(folder), **FOREIGN}
+        words = [HOLDFAST, "test", "--profile", str(self.profile), *(f"--name={one}" for one in (scenario, *more))]
+        with (
+            (log := folder / "console").open("w") as console,
+            subprocess.Popen(words, cwd=project_dir(), env=os.environ | own, stdout=console, stderr=console) as ran,
+        ):
+            try:
+                _until(lambda: ran.poll() is not None or active())
+                time.sleep(3)  # for some readings that let it go on
+                assert active(), log.read_text()
+                begun = time.monotonic()
+                self.metrics.figures = {"errors": 0.31}
+                _until(lambda: not active())
+                took = time.monotonic() - begun
+                ran.wait(LONG_S)
+            finally:
+                ran.terminate()
+        print(f"{log.read_text()}\nThe fault ended {took:.2f} s after the metric rose.")  # noqa: T201
+        assert took <= WITHIN_S
+        assert ran.returncode == ExitCode.STOPPED
+        verdict = verdict_of(folder / "results")
+        assert [one.status for one in verdict.checks] == ["broken"] * (1 + len(more))
+        assert not verdict.count("kept", "kept in part", "broken")
+        for told in (log.read_text(), (folder / "summary.md").read_text()):
+            assert 'because "errors" was 0.31, above its limit of 0.05. Every fault was ended within' in told
+        assert intents.read_all(accounts.administrator()) == []
+
+
+@pytest.fixture(scope="module")
+def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Watched]:
+    with prometheus(folder := tmp_path_factory.mktemp("prometheus"), HOST_ADDRESS) as metrics:
+        accounts.grant(way := WAY.format(host=HOST_ADDRESS, port=metrics.url.rpartition(":")[2]))
+        try:
+            port = accounts.administrator().get("services", "stop-test", "default")["spec"]["ports"][0]["nodePort"]
+            url, profile = f"http://{Node(1).address}:{port}", yaml.safe_load(file_of("patroni").read_text())
+            profile["stop_when"] = {
+                "errors": {"url": url, "query": "last_over_time(errors[1m])", "above": 0.05},
+                "monitoring": {"url": f"{url}/-/healthy", "contains": "Healthy"},
+            }
+            (file := folder / "watched.yaml").write_text(yaml.safe_dump(profile))
+            yield Watched(metrics, file)
+        finally:
+            accounts.withdraw(way)
+
+
+def _until(true: Callable[[], bool]) -> None:
+    eventually(lambda _: true(), equal_to(True), LONG_S, "It must happen", pause=steadily(0.1))
+
+
+def test_profile_check_reads_them_from_inside(run: Run, watched: Watched) -> None:
+    watched.metrics.set("errors", 0.01)
+    ran = run(HOLDFAST, "profile", "check", str(watched.profile), env=FOREIGN)
+    assert ran.code == ExitCode.OK, ran.text
+    assert '"errors" is 0.01' in ran.text
+    assert '"monitoring" answered with status 200' in ran.text
+
+
+def test_a_frozen_database_goes_on(watched: Watched, tmp_path: Path) -> None:
+    def frozen() -> bool:
+        """The host sees the processes of its nodes."""
+        for file in Path("/proc").glob("[0-9]*/stat"):
+            with contextlib.suppress(OSError):
+                if "(postgres) T " in file.read_text():
+                    return True
+        return False
+
+    watched.stop(tmp_path, "when the leader hangs, and only one leads", frozen)
