@@ -174,6 +174,7 @@ class _Check:
             if "smoke" in words and words & {"disruptive", "destructive", "nightly"}:
                 yield self._found(scenario.line, "@smoke is read-only and quick, never disruptive")
             doors = {word for word in words if word.startswith("needs.own.")}  # as many as it goes through
+            doors |= {"needs.node_loss"}  # it only widens the tag beside it
             if len(words - doors - {"wip"}) - len(promise_ids(words)) > _OTHER_TAGS:  # one in work will lose @wip
                 yield self._found(scenario.line, f"has more than {_OTHER_TAGS} tags beside the ids of promises")
             if any(word.startswith("quarantine") for word in words) and not any(w.startswith("issue.") for w in words):
