@@ -7,3 +7,4 @@ redis:
     replicas: 3
     password: cache/password
     sentinel: {statefulset: cache, replicas: 3, container: sentinel, master: sessions}
+allow: {node_agent: "Only tests run on these nodes."}

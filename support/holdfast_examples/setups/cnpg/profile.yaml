@@ -9,3 +9,4 @@ postgres:
     service: orders-rw
     followers: orders-ro
     account: {secret: orders-app/password, user: app, database: app}
+allow: {node_agent: "Only tests run on these nodes."}

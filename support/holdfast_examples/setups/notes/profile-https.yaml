@@ -9,3 +9,4 @@ web:
     page: /v1/
     contains: kinto
     workloads: [server]
+allow: {node_agent: "Only tests run on these nodes."}

@@ -9,4 +9,4 @@ postgres:
     service: orders-db
     account: {secret: postgres-secrets/superuser-password, user: postgres, database: postgres}
     patroni: {}
-allow: {data_loss: "Only tests use this database."}
+allow: {data_loss: "Only tests use this database.", node_agent: "Only tests run on these nodes."}

@@ -7,7 +7,7 @@ configMapGenerator:
   - name: scripts
     files: [start.sh]
   - name: settings
-    literals: [START_AS=told]
+    literals: [WHEN_ALONE=remember]
 generatorOptions: {disableNameSuffixHash: true}
 patches:
   - path: ../../../common/manifests/pod-settings.yaml

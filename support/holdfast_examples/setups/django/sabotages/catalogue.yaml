@@ -18,14 +18,14 @@
   change: "spent-pool: Django's pool never opens a new connection"
   must_fail: [WB-111]
   named_cause: "the website stays broken although its database is back"
-  origin: n8n-io/n8n-hosting issue 124
+  origin: n8n-io/n8n-hosting pull request 124
   steps: [{switch: spent-pool}]
 - id: WB-S-11
   kind: live
   change: "Deployment django: the liveness probe asks for a page from the database, and gives up at the first failure"
   must_fail: [WB-111]
   named_cause: "instances were restarted because the database was away"
-  origin: general
+  origin: Apicurio/apicurio-registry-operator issue 215
   steps:
     - patch:
         kind: deployment

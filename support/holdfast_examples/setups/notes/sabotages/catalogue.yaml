@@ -1,4 +1,27 @@
-# What breaks a promise of a website that has a certificate. Same form as jewelry_shop/sabotages/catalogue.yaml.
+# What breaks a promise of a website with a certificate and a database. Same form as jewelry_shop/sabotages/catalogue.yaml.
+- id: WB-S-04
+  suffix: notes
+  kind: live
+  change: "Deployment notes: all instances on one machine, and so in one zone"
+  must_fail: [WB-114]
+  named_cause: "every pod was in the lost zone"
+  origin: general
+  steps:
+    - patch:
+        kind: deployment
+        name: notes
+        body:
+          spec: {template: {spec: {topologySpreadConstraints: null, nodeSelector: {topology.kubernetes.io/zone: zone-2}}}}
+  restart: [Deployment/notes]
+- id: WB-S-08
+  suffix: notes
+  kind: live
+  change: "Deployment notes with a single instance"
+  must_fail: [WB-113]
+  named_cause: "there is only one replica"
+  origin: general
+  profile: support/holdfast_examples/setups/notes/profile-alone.yaml
+  steps: [{scale: {namespace: notes, name: notes, size: 1}}]
 - id: WB-S-09
   kind: live
   change: "Ingress notes: an expired certificate of another name"
@@ -8,3 +31,14 @@
   profile: support/holdfast_examples/setups/notes/profile-https.yaml
   steps:
     - patch: {kind: ingress, name: notes, body: {spec: {tls: [{hosts: [notes.example.test], secretName: expired-tls}]}}}
+- id: WB-S-12
+  kind: live
+  change: "ConfigMap notes-urls: connections to the database have no time limits"
+  must_fail: [WB-112]
+  named_cause: "customers waited as long as the database was silent"
+  origin: default of libpq
+  steps:
+    - settings:
+        KINTO_STORAGE_URL: postgresql://notes@postgres/notes
+        KINTO_PERMISSION_URL: postgresql://notes@postgres/notes
+  restart: [Deployment/notes]

@@ -23,3 +23,15 @@
         body:
           - {op: replace, path: /spec/template/spec/containers/0/readinessProbe, value: {tcpSocket: {port: postgresql}}}
   restart: [StatefulSet/orders-db]
+- id: PG-S-11
+  kind: live
+  change: "a PodDisruptionBudget that allows no eviction"
+  must_fail: [PG-114]
+  named_cause: "a PodDisruptionBudget blocks maintenance"
+  origin: general
+  steps:
+    - create:
+        apiVersion: policy/v1
+        kind: PodDisruptionBudget
+        metadata: {name: orders-db}
+        spec: {maxUnavailable: 0, selector: {matchLabels: {application: patroni, cluster-name: orders-db}}}

@@ -1,0 +1,11 @@
+# As profile.yaml, for somebody who lets the leader be hit although confirmed writes may be lost.
+promises: [postgres]
+cluster: {namespace: orders}
+postgres:
+  orders:
+    cnpg: {cluster: orders}
+    replicas: 3
+    service: orders-rw
+    followers: orders-ro
+    account: {secret: orders-app/password, user: app, database: app}
+allow: {data_loss: "Only tests use this database.", node_agent: "Only tests run on these nodes."}
