@@ -1,4 +1,4 @@
-"""Drops packets to or from one pod, with iptables in a container that has NET_ADMIN."""
+"""Drops packets to or from one pod, with iptables in a container that has NET_ADMIN: without the node agent."""
 
 from __future__ import annotations
 

@@ -11,12 +11,15 @@ from hamcrest import equal_to, greater_than
 from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.node_agent.effects import PodsCutOff
+from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Cluster
+from holdfast.scenario.disturbances import hands
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
 from holdfast.scenario.incident import Incident, let_happen
 from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
@@ -160,9 +163,17 @@ def _freeze_engine(world: World, seconds: float) -> None:
 
 def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
     cloud, pod = _this_server(world)
-    inward = [(one.ip, cloud.profile.entry(AGENT).port) for one in cloud.parts.ready_pods(SCHEDULER)]
+    schedulers, port = [one.ip for one in cloud.parts.ready_pods(SCHEDULER)], cloud.profile.entry(AGENT).port
     outward = [cloud.profile.entry(SCHEDULER).port] if both_ways else []
-    _strike(world, PacketsDropped(_engine(cloud, pod), inward, outward, seconds), [])
+    if why_no_agent(cloud.cluster, cloud.profile):
+        _strike(world, PacketsDropped(_engine(cloud, pod), [(one, port) for one in schedulers], outward, seconds), [])
+        return
+    rules = [
+        {"way": "in", "share": 1, "addresses": schedulers, "own_ports": [port]},
+        {"way": "out", "share": 1, "other_ports": outward},
+    ]
+    what, witnesses = "cut off from the schedulers", [(one, there) for one in schedulers for there in outward]
+    _strike(world, PodsCutOff(hands(cloud), cloud.namespace, [pod.name], seconds, what, rules, witnesses), [])
 
 
 def _add_server(world: World) -> None:

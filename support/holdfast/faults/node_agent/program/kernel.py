@@ -7,7 +7,7 @@ import ctypes
 import os
 import socket
 import struct
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -53,15 +53,23 @@ class Network:
         self._file = os.open(PROC / str(pid) / "ns/net", os.O_RDONLY)
 
     @classmethod
-    def of_pod(cls, uid: str) -> Network:
-        """Raises Impossible rather than give the node's own."""
+    def of_pod(cls, uid: str, addresses: Sequence[str] = ()) -> Network:
+        """The one with its address: a pod may run containers of its own. Raises Impossible for the node's."""
         node, pids = (PROC / "1/ns/net").stat().st_ino, members(uid)
         for pid in pids:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 found = cls(pid)
-                if os.fstat(found._file).st_ino != node:
+                if os.fstat(found._file).st_ino != node and all(map(found._has, addresses[:1])):
                     return found
         raise Impossible("it uses the network of its node" if pids else "none of its processes is visible on its node")
+
+    def _has(self, address: str) -> bool:
+        with self.entered(), socket.socket(family_of(address), socket.SOCK_DGRAM) as line:
+            try:
+                line.bind((address, 0))
+            except OSError:
+                return False
+        return True
 
     @contextlib.contextmanager
     def entered(self) -> Iterator[None]:
@@ -81,6 +89,10 @@ def scratch_network() -> Iterator[None]:
     with Network("thread-self").entered():
         _checked(LIBC.unshare(_NEWNET))
         yield
+
+
+def family_of(address: str) -> socket.AddressFamily:
+    return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
 def _checked(result: int) -> None:

@@ -27,7 +27,7 @@ class _InNetwork:
     """`witnesses` are places that the pod can reach, and that the fault concerns; one that answers is enough."""
 
     def __init__(self, plan: Mapping[str, Any]) -> None:
-        self._plan, self._network = plan, Network.of_pod(plan["uid"])
+        self._plan, self._network = plan, Network.of_pod(plan["uid"], plan["addresses"])
         self._witnesses = [place for one in plan["witnesses"] for place in _places(one)]
         self._witness: Place | None = None
 
@@ -37,7 +37,7 @@ class _InNetwork:
     def _knock(self, place: Place, within: float = _KNOCK_S) -> float | None:
         """Seconds until a connection from the pod is accepted or refused; None for silence."""
         with self._network.entered():
-            line = socket.socket(_family(place[0]))
+            line = socket.socket(kernel.family_of(place[0]))
         with line:
             line.settimeout(within)
             begun = time.monotonic()
@@ -144,10 +144,6 @@ def _qdisc(device: int) -> bytes:
     return struct.pack("BxxxiIII", 0, device, _HANDLE, _ROOT, 0) + kernel.attribute(1, "netem")
 
 
-def _family(address: str) -> socket.AddressFamily:
-    return socket.AF_INET6 if ":" in address else socket.AF_INET
-
-
 def _shown(place: Place) -> str:
     return f"[{place[0]}]:{place[1]}" if ":" in place[0] else f"{place[0]}:{place[1]}"
 
@@ -155,7 +151,7 @@ def _shown(place: Place) -> str:
 def _source_towards(address: str) -> list[str]:
     """By the node's routes. Connecting a datagram socket sends nothing."""
     with Network(1).entered():
-        line = socket.socket(_family(address), socket.SOCK_DGRAM)
+        line = socket.socket(kernel.family_of(address), socket.SOCK_DGRAM)
     with line, contextlib.suppress(OSError):
         line.connect((address, 9))
         return [line.getsockname()[0].partition("%")[0]]
