@@ -1,0 +1,54 @@
+"""Controls of a drain, of a primary that is cut off, and of a website whose store is silent."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks.maintenance import Drain
+from holdfast.faults.drain import NodeDrained
+from holdfast.faults.node_agent.fault import Hands
+from holdfast.kube import ApiError
+from holdfast.observer.attempts import Attempt
+from holdfast.profiles.observer import Source
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import DIRECT, MINORITY
+from holdfast.stores.isolation import Beside
+from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast_examples.jewelry_shop.binding.customers import SALES
+from support.tests.components.test_shop_views import POD
+from support.tests.controls.control import THING, Control, thing
+from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened
+
+BUDGET = ApiError(429, "TooManyRequests", "Cannot evict pod", {"DisruptionBudget": "The budget site needs 2 pods"})
+BESIDE = Beside(MINORITY, POD.name, ["no synchronous replica"])
+
+
+def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, took: float = 10.0) -> Drain:
+    """Of shop/site-0, begun so long ago. `staying`: the pods still on the node, each with its refusal."""
+    fault, at = NodeDrained(Hands("run", Source()), "two", "shop", ["site-0"], 480), SYSTEM_CLOCK.now() - ago
+    fault._left = dict.fromkeys(staying, "uid")
+    fault.refused = {pod: error for pod, error in staying.items() if error}
+    fault.emptied = 0.0 if any(map(fault.is_own, staying)) else at + took
+    return Drain(fault, at)
+
+
+def cut_off(confirming: float) -> PostgresFailover:
+    """The primary has confirmed the writes beside it for so long after the cut."""
+    return failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT + confirming))
+
+
+def waited(seconds: float, found: Sequence[Attempt] = (), patience: float = 20.0) -> Incident:
+    """The requests that failed got their error after so long."""
+    asked = found or attempts(SALES, 5.0, IN_EFFECT)
+    traffic = customers([one if one.ok else replace(one, end=one.start + seconds) for one in asked])
+    traffic.patience = patience
+    return happened(Incident(NO_WORLD, traffic, None))
+
+
+CONTROLS: dict[str, Control] = {
+    "emptied machine": Control(THING, lambda: drain({}), lambda: drain({("shop", "site-0"): BUDGET})),
+    "leader that is cut off": thing(cut_off(20.0), cut_off(50.0), BESIDE),
+    "wait for an answer": thing(waited(3.0), waited(11.0)),
+}
