@@ -1,0 +1,261 @@
+"""A node as far as the kernel goes: namespaces and cgroups of its own, with no route to anywhere else.
+
+Its API server is in memory, and runs each Job's real command on the code that the Job carries.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import secrets
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import uuid
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+from hamcrest import equal_to
+
+from holdfast.base.waiting import eventually, steadily
+from holdfast.faults.node_agent.fault import AgentFault, Hands
+from holdfast.faults.node_agent.program.kernel import Network
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.install import NAMESPACE
+from holdfast.profiles.observer import Source
+from support.tests.fakes.faults_fakes import FakeCluster, Json
+
+HANDS = Hands("run", Source())
+LONG_S = 600.0  # of a fault that no timer ends during a test
+PATIENCE_S = 60.0  # for what takes milliseconds on an idle machine
+NODE, NAME_SERVER, API_SERVER = 1, 53, 44  # the last part of their addresses
+_OWN_NAMESPACES = ["unshare", "--pid", "--fork", "--mount-proc"]
+_IDLE = "echo; read _"
+
+
+def address(number: int, version: int = 4) -> str:
+    """Of the ranges for documentation."""
+    return f"192.0.2.{number}" if version == 4 else f"2001:db8::{number}"
+
+
+def until(holds: Callable[[], object], what: str) -> None:
+    eventually(lambda _: bool(holds()), equal_to(True), PATIENCE_S, what, pause=steadily(0.02))
+
+
+def child_of(pid: int) -> int:
+    return int(Path(f"/proc/{pid}/task/{pid}/children").read_text())
+
+
+def unpack(job: Json, folder: Path, changed: Mapping[str, str]) -> list[str]:
+    """Writes the Job's files as the kubelet does, with these texts replaced. Returns its command."""
+    template = job["spec"]["template"]
+    for item in template["spec"]["volumes"][0]["downwardAPI"]["items"]:
+        text = template["metadata"]["annotations"][item["fieldRef"]["fieldPath"].split("'")[1]]
+        for old, new in changed.items():
+            text = text.replace(old, new)
+        (folder / item["path"]).parent.mkdir(parents=True, exist_ok=True)
+        (folder / item["path"]).write_text(text)
+    return [sys.executable, *template["spec"]["containers"][0]["command"][1:]]
+
+
+@dataclass
+class Pod:
+    """One container, whose process 1 has the id `pid` on this machine. `runtime` ends when that has been reaped."""
+
+    name: str
+    number: int
+    pid: int
+    runtime: subprocess.Popen[bytes]
+    cgroup: Path
+
+    def socket(self, kind: int, version: int = 4) -> socket.socket:
+        with Network(self.pid).entered():
+            made = socket.socket(socket.AF_INET if version == 4 else socket.AF_INET6, kind)
+        made.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        made.settimeout(PATIENCE_S)
+        return made
+
+    def run(self, script: str) -> None:
+        subprocess.run(["nsenter", f"--target={self.pid}", "--net", "--mount", "sh", "-ec", script], check=True)
+
+    def states(self) -> list[str]:
+        """Of all threads, as ps shows them."""
+        threads = (self.cgroup / "cgroup.threads").read_text().split()
+        return [Path(f"/proc/{one}/stat").read_text().rpartition(") ")[2][0] for one in threads]
+
+
+class Agent:
+    """The container of one Job."""
+
+    def __init__(self, node: Node, job: Json, changed: Mapping[str, str]) -> None:
+        self._node, self.home = node, Path(tempfile.mkdtemp(dir=node.folder))
+        self._command = unpack(job, self.home, changed)
+        self.start()
+
+    def start(self) -> None:
+        server = {"KUBERNETES_SERVICE_HOST": address(API_SERVER), "KUBERNETES_SERVICE_PORT": "443"}
+        self._how: dict[str, Any] = {"cwd": self.home, "env": os.environ | server | {"AGENT_HOME": str(self.home)}}
+        command = [*self._node.enter, f"--wd={self.home}", "unshare", "--net", *self._command]
+        with (self.home / "log").open("w") as log:
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, **self._how)
+
+    def signal(self, number: int) -> None:
+        """Returns when it has ended."""
+        with contextlib.suppress(OSError, ValueError):  # it has already
+            if self.process.poll() is None:
+                os.kill(child_of(self.process.pid), number)
+        self.process.wait(PATIENCE_S)
+
+    def run(self, command: Sequence[str]) -> ExecResult:
+        came = subprocess.run([sys.executable, *command[1:]], capture_output=True, text=True, check=False, **self._how)
+        return ExecResult(came.stdout, came.stderr, came.returncode)
+
+    def ask(self, word: str) -> Json:
+        """As its command `ask` does, but without the start of an interpreter."""
+        with socket.socket(socket.AF_UNIX) as line:
+            line.connect(str(self.home / "socket"))
+            line.sendall(word.encode())
+            return dict(json.loads(line.makefile().read()))
+
+
+class Node(FakeCluster):
+    """Its pods are in the namespace "shop"."""
+
+    def __init__(self, folder: Path, cgroup: Path) -> None:
+        super().__init__()
+        self.folder, self._cgroup, self._pods = folder, cgroup, list[Pod]()
+        self.agents: dict[str, Agent] = {}
+        self.changed: dict[str, str] = {}  # in the code of the next agents
+        self.really_execs = False
+        self.itself = self._start("node", NODE, [*_OWN_NAMESPACES, "--net", "sh", "-c", _IDLE], cgroup)
+        self.enter = ["nsenter", f"--target={self.itself.pid}", "--pid", "--mount", "--net"]
+        (folder / "resolv.conf").write_text(f"search shop\nnameserver {address(NAME_SERVER)}\n")
+
+    def _start(self, name: str, number: int, command: Sequence[str], cgroup: Path) -> Pod:
+        """The command prints a line when it is ready, and ends when its input does."""
+        runtime = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        assert runtime.stdout
+        assert runtime.stdout.readline(), f"{name} has not started"
+        pid = child_of(runtime.pid) if name == "node" else child_of(child_of(runtime.pid))
+        self._pods.append(Pod(name, number, pid, runtime, cgroup))
+        return self._pods[-1]
+
+    def connect(self) -> None:
+        bridge = f"ip link add pods type bridge; {_addressed('pods', NODE)}"
+        self.itself.run(f"{bridge}; mount --bind {self.folder}/resolv.conf /etc/resolv.conf")
+
+    def pod(self, *command: str, number: int = 0, own_network: bool = True, systemd: bool = False) -> Pod:
+        """With a `number` it is on the node's bridge. `systemd`: its cgroup is spelt as that driver does."""
+        uid, container, name = str(uuid.uuid4()), secrets.token_hex(32), f"pod-{len(self._pods)}"
+        cgroup = self._cgroup / f"pod{uid.replace('-', '_' if systemd else '-')}" / container
+        cgroup.mkdir(parents=True)
+        joining = ["sh", "-c", f'echo 0 > {cgroup}/cgroup.procs && exec "$@"', "sh"]
+        inner = [*_OWN_NAMESPACES, *["--net"] * own_network, *joining, *(command or ("sh", "-c", _IDLE))]
+        made = self._start(name, number, [*self.enter, *inner], cgroup)
+        if number:
+            link = f"ip link add to{number} up master pods type veth peer name eth0 netns {made.pid}"
+            subprocess.run(["nsenter", f"--target={self.itself.pid}", "--net", *link.split()], check=True)
+            made.run(_addressed("eth0", number))
+        main = {
+            "name": "main",
+            "ports": [{"name": "health", "containerPort": 8081}],
+            "readinessProbe": {"httpGet": {"port": "health"}},
+            "volumeMounts": [{"name": "data", "mountPath": "/mnt"}],
+        }
+        claim = {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
+        status = {
+            "phase": "Running",
+            "podIPs": [{"ip": address(number, version)} for version in (4, 6)],
+            "containerStatuses": [{"name": "main", "containerID": f"containerd://{container}"}],
+        }
+        spec = {"nodeName": "node", "containers": [main], "volumes": [claim]}
+        self.put("pods", {"metadata": {"name": name, "uid": uid}, "spec": spec, "status": status}, "shop")
+        return made
+
+    def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
+        name = body["metadata"]["name"]
+        self.agents[name] = Agent(self, body, self.changed)
+        metadata = {"name": name, "labels": body["spec"]["template"]["metadata"]["labels"]}
+        self.put(
+            "pods", {"metadata": metadata, "status": {"containerStatuses": [{"state": {"running": {}}}]}}, NAMESPACE
+        )
+        return super().create(kind, body, namespace)
+
+    def logs(self, namespace: str, pod: str, tail: int) -> str:
+        return "\n".join((self.agents[pod].home / "log").read_text().splitlines()[-tail:])
+
+    def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:
+        if self.really_execs:
+            return self.agents[pod].run(command)
+        try:
+            return ExecResult(json.dumps(self.agents[pod].ask(command[-1])), "", 0)
+        except OSError as error:
+            return ExecResult("", str(error), 1)
+
+    def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
+        self.agents[name].signal(signal.SIGTERM)
+        super().delete(kind, name, namespace)
+
+    def arm(self, fault: AgentFault) -> Agent:
+        fault.precheck(self.as_cluster())
+        fault.arm(self.as_cluster(), "")
+        return [*self.agents.values()][-1]
+
+    def begin(self, fault: AgentFault) -> str:
+        """Returns the proof."""
+        self.arm(fault)
+        fault.inject(self.as_cluster())
+        return fault.verify_injected(self.as_cluster(), PATIENCE_S)
+
+    def end(self, fault: AgentFault) -> None:
+        fault.revert(self.as_cluster())
+        fault.verify_reverted(self.as_cluster(), PATIENCE_S)
+
+    def reset(self) -> None:
+        for name in self.agents:
+            self.delete("jobs", name, NAMESPACE)
+        self.agents, self.changed, self.really_execs = {}, {}, False
+
+    def close(self) -> None:
+        """Every process ends with process 1 of the node."""
+        os.kill(self.itself.pid, signal.SIGKILL)
+        for one in reversed(self._pods):
+            one.runtime.communicate(timeout=PATIENCE_S)
+
+
+def _addressed(device: str, number: int) -> str:
+    both = f"ip addr add {address(number)}/24 dev {device}; ip addr add {address(number, 6)}/64 dev {device} nodad"
+    return f"ip link set lo up; ip link set {device} up; {both}"
+
+
+def _own_cgroup() -> Path:
+    """Skips the test where no node can be made."""
+    if os.geteuid() or not shutil.which("ip"):
+        pytest.skip("needs root and iproute2")
+    tried = subprocess.run([*_OWN_NAMESPACES, "--net", "true"], capture_output=True, text=True, check=False)
+    if tried.returncode:
+        pytest.skip(f"no namespaces can be made here: {tried.stderr.strip()}")
+    mounted = re.search(r"^\S+ (\S+) cgroup2 rw", Path("/proc/mounts").read_text(), re.MULTILINE)
+    own = re.search(r"^0::/(.*)", Path("/proc/self/cgroup").read_text(), re.MULTILINE)
+    if not (mounted and own):
+        pytest.skip("no cgroup2 file system is mounted for writing")
+    return Path(mounted[1], own[1])
+
+
+@contextlib.contextmanager
+def a_node() -> Iterator[Node]:
+    with contextlib.ExitStack() as made:
+        cgroup = Path(tempfile.mkdtemp(prefix="holdfast-test-", dir=_own_cgroup()))
+        made.callback(lambda: [os.rmdir(one) for one, _, _ in os.walk(cgroup, topdown=False)])
+        node = Node(Path(made.enter_context(tempfile.TemporaryDirectory())), cgroup)  # short: it holds sockets
+        made.callback(node.close)
+        node.connect()
+        yield node
