@@ -18,6 +18,7 @@ from holdfast.faults.node_agent.fault import Hands
 from holdfast.faults.node_agent.job import ArmedJob
 from holdfast.faults.node_agent.program.uncordon import MARK, lifting
 from holdfast.faults.proof import FaultFailed, seen
+from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.kube.workloads import is_finished, is_schedulable
@@ -154,7 +155,7 @@ class NodeDrained:
     def _keep_asking(self, cluster: Cluster, ends: float) -> None:
         asked = SYSTEM_CLOCK.now()
         while self._left and not self._over.wait(_AGAIN_S / 4) and SYSTEM_CLOCK.now() < ends:
-            with contextlib.suppress(ApiError):
+            with contextlib.suppress(ApiError, Stopped):  # after a stop condition, `revert` follows at once
                 self._look(cluster)
                 if SYSTEM_CLOCK.now() - asked >= _AGAIN_S:
                     asked = SYSTEM_CLOCK.now()

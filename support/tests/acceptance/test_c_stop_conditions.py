@@ -8,6 +8,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -19,6 +20,7 @@ from holdfast.base.paths import project_dir, state_dir
 from holdfast.base.waiting import eventually, steadily
 from holdfast.clusters.embedded.layout import HOST_ADDRESS, Node
 from holdfast.faults import intents
+from holdfast.observer.observer import Agent, Observer
 from holdfast.profiles.files import file_of
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.runner.conclusion import verdict_of
@@ -44,6 +46,12 @@ addressType: IPv4
 ports: [{{name: "", port: {port}}}]
 endpoints: [{{addresses: [{host}]}}]
 """
+BUDGET = """
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: stop-test, namespace: databases}
+spec: {maxUnavailable: 0, selector: {matchLabels: {cluster-name: orders-db}}}
+"""
 
 
 @pytest.fixture(scope="module")
@@ -65,11 +73,14 @@ class Watched:
     metrics: Prometheus
     profile: Path
 
-    def stop(self, folder: Path, scenario: str, active: Callable[[], bool], *more: str) -> None:
-        """Runs a scenario, trips the condition while its fault is `active`, and times the end of that."""
+    def stop(self, folder: Path, scenario: str, active: Callable[[], bool]) -> datetime:
+        """Runs a scenario, trips the condition while its fault is `active`, and times the end of that.
+
+        Returns the moment at which the metric rose.
+        """
         self.metrics.set("errors", 0.01)
         own = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN_DIR": str(folder), **FOREIGN}
-        words = [HOLDFAST, "test", "--profile", str(self.profile), *(f"--name={one}" for one in (scenario, *more))]
+        words = [HOLDFAST, "test", "--profile", str(self.profile), "--name", scenario]
         with (
             (log := folder / "console").open("w") as console,
             subprocess.Popen(words, cwd=project_dir(), env=os.environ | own, stdout=console, stderr=console) as ran,
@@ -78,7 +89,7 @@ class Watched:
                 _until(lambda: ran.poll() is not None or active())
                 time.sleep(3)  # for some readings that let it go on
                 assert active(), log.read_text()
-                begun = time.monotonic()
+                begun, risen = time.monotonic(), datetime.now(UTC)
                 self.metrics.figures = {"errors": 0.31}
                 _until(lambda: not active())
                 took = time.monotonic() - begun
@@ -89,11 +100,12 @@ class Watched:
         assert took <= WITHIN_S
         assert ran.returncode == ExitCode.STOPPED
         verdict = verdict_of(folder / "results")
-        assert [one.status for one in verdict.checks] == ["broken"] * (1 + len(more))
+        assert [one.status for one in verdict.checks] == ["broken"]
         assert not verdict.count("kept", "kept in part", "broken")
         for told in (log.read_text(), (folder / "summary.md").read_text()):
             assert 'because "errors" was 0.31, above its limit of 0.05. Every fault was ended within' in told
         assert intents.read_all(accounts.administrator()) == []
+        return risen
 
 
 @pytest.fixture(scope="module")
@@ -135,3 +147,44 @@ def test_a_frozen_database_goes_on(watched: Watched, tmp_path: Path) -> None:
         return False
 
     watched.stop(tmp_path, "when the leader hangs, and only one leads", frozen)
+
+
+def test_a_drain_that_a_budget_holds_up_asks_for_no_further_eviction(watched: Watched, tmp_path: Path) -> None:
+    cluster, started = accounts.administrator(), datetime.now(UTC)
+
+    def cordoned() -> bool:
+        return any(one["spec"].get("unschedulable") for one in cluster.list("nodes"))
+
+    before = {one["metadata"]["uid"] for one in cluster.list("pods", HOME)}
+    accounts.grant(BUDGET)
+    try:
+        risen = watched.stop(tmp_path, "machine of the leading database is emptied", cordoned)
+    finally:
+        accounts.withdraw(BUDGET)
+    lines = accounts.Audit(cluster, "kubernetes-admin")._lines()
+    mine = [one for one in lines if datetime.fromisoformat(one["requestReceivedTimestamp"]) > started]
+
+    def moments(part: str, verb: str) -> list[float]:
+        found = (one["requestReceivedTimestamp"] for one in mine if part in one["requestURI"] and one["verb"] == verb)
+        return [(datetime.fromisoformat(one) - risen).total_seconds() for one in found]
+
+    evictions, (_, uncordoned) = moments("/eviction", "create"), moments("/nodes/", "patch")
+    print(f"Seconds after the metric rose: evictions {evictions}, uncordoned {uncordoned}")  # noqa: T201
+    assert len(evictions) > 1
+    assert max(evictions) < uncordoned <= WITHIN_S
+    assert {one["metadata"]["uid"] for one in cluster.list("pods", HOME)} == before
+
+
+def test_a_partition_heals(watched: Watched, tmp_path: Path) -> None:
+    cluster = accounts.administrator()
+    (leader,) = cluster.list("pods", HOME, "role=primary")
+    question = {"kind": "tcp", "host": leader["status"]["podIP"], "port": 5432, "within": 0.3}
+    agents: list[Agent] = []
+
+    def cut_off() -> bool:
+        """As seen from another node. Before its fault, the run may replace the observers."""
+        if not agents and intents.read_all(cluster):
+            agents.extend(one for one in Observer(cluster).agents() if one.node != leader["spec"]["nodeName"])
+        return bool(agents and agents[0].call("POST", "ask", question, 10)["error"])
+
+    watched.stop(tmp_path, "the leading database is cut off from the others", cut_off)
