@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from holdfast.base.stops import STOPPED
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.verdict import Result, last_told, result_of
 
@@ -46,9 +47,9 @@ def attach_observed(outages: Sequence[Outage]) -> None:
 
 
 def read_failures(results: Path) -> list[Failure]:
-    """Every failure of a run, in the order of the run."""
+    """Every failure of a run, in the order of the run. One that a stop condition has cut short says nothing."""
     found = []
-    for told in last_told(results):
+    for told in (one for one in last_told(results) if not result_of(one).message.startswith(STOPPED)):
         what: list[str] = []
         judged: list[Failure] = []
         keyword, words = "", str(told["name"])

@@ -191,8 +191,7 @@ def _finish(world: World, *, failed: bool) -> None:
         _collect(world)
     keep = world.suite.settings.keep
     done = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
-    if not world.suite.stop.tripped:  # a fault that was cut short says nothing of how long customers wait
-        _tell_outages(world)
+    _tell_outages(world)
     changes = world.suite.cluster.mutations[world.changes_before :]
     if changes:
         attach_text("What the suite changed in the cluster", "\n".join(changes))

@@ -95,7 +95,7 @@ def failures(folder: Path, away: Any, *, struck: bool = True, judged: outages.Ou
     journal.marks, journal.end_reason = {"taken": 5.0}, "over"
     for n in range(400):
         journal._attempts["look", n] = Attempt("look", n, n / 10, n / 10, n / 10 + 0.01, "fail" if away(n) else "ok")
-    world = World(MagicMock(stop=MagicMock(tripped=False)), "wb104")
+    world = World(MagicMock(), "wb104")
     world.suite.cluster.mutations, world.suite.settings.keep = [], "none"
     world.traffic = Traffic(MagicMock(), "ledger", "look", journal)
     world.things.put(Injector(world, MagicMock(), MagicMock(), {}, {}, struck=struck))

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import shutil
+from dataclasses import asdict
 from pathlib import Path
 from unittest.mock import MagicMock
 
@@ -14,11 +16,13 @@ from holdfast.base.stops import StopNote, Trip
 from holdfast.report import first_page
 from holdfast.report.chat import messages
 from holdfast.report.metrics import read_use
+from holdfast.report.outages import read_failures
 from holdfast.report.summary import summary
 from holdfast.report.verdict import PROMISE_PARAMETER, read_results, result_of
 from holdfast.runner import rerun
 from holdfast.runner.conclusion import promises_in, verdict_of
 from holdfast.runner.in_cluster.run import _Run
+from support.tests.evidence.test_summary import WAITED
 from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
 
 # The real hooks, watch and fault runner. The condition is a file; @other has none of its own, @anew is as in a new run.
@@ -159,6 +163,15 @@ def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> No
     assert [one.status for one in result_of(told).findings()] == ["passed", "failed"]
     stopped = result_of(told | {"statusDetails": {"message": f"Not judged: {SENTENCE}"}})
     assert [one.status for one in stopped.findings()] == ["broken"]
+
+
+@pytest.mark.parametrize(("message", "shown"), [("Not judged: something else", 1), (f"Not judged: {SENTENCE}", 0)])
+def test_an_outage_that_was_cut_short_is_no_measurement(tmp_path: Path, message: str, shown: int) -> None:
+    (tmp_path / "outage").write_text(json.dumps(asdict(WAITED)))
+    step = {"name": "When it hangs", "attachments": [{"name": "How long customers waited", "source": "outage"}]}
+    told = {"name": "a", "status": "broken", "steps": [step], "statusDetails": {"message": message}}
+    (tmp_path / "a-result.json").write_text(json.dumps(told))
+    assert len(read_failures(tmp_path)) == shown
 
 
 def test_no_other_pod_goes_on_when_that_of_a_stopped_run_is_lost(
