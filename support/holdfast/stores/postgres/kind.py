@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.observer.ledger import StoredRow
-from holdfast.scenario.traffic import MINORITY, Traffic
+from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
 from holdfast.scenario.victim import Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -29,7 +29,7 @@ class PostgresStore(Postgres):
         return writer.write(self.system)
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
-        if not traffic.writes_directly:
+        if DIRECT not in traffic.run.read().rates:
             raise Unknown(
                 'it writes beside holdfast\'s own writers: say "data is being saved in the database ..." first'
             )
