@@ -146,6 +146,8 @@ class NodeDrained:
 
     def inject(self, cluster: Cluster) -> None:
         """The evictions go on beside the scenario."""
+        if cluster.get("nodes", self.machine)["spec"].get("unschedulable"):  # while the Job was armed
+            raise FaultFailed(f"somebody else has cordoned the node {self.machine} meanwhile")
         cordon = {"metadata": {"annotations": {MARK: self._job.name}}, "spec": {"unschedulable": True}}
         cluster.patch("nodes", self.machine, cordon)
         ends = SYSTEM_CLOCK.now() + self.seconds

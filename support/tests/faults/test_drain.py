@@ -1,0 +1,178 @@
+"""A drain evicts whom it may and asks again, and no cordon of its own outlives it."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal, Skipped
+from holdfast.faults import drain
+from holdfast.faults.drain import NodeDrained
+from holdfast.faults.node_agent.program.uncordon import MARK
+from holdfast.faults.proof import FaultFailed
+from support.tests.fakes.faults_fakes import machine, ready_pod
+from support.tests.fakes.jobs_fake import BUDGET, WithJobs, plan_of
+from support.tests.node_agent.lab import HANDS, until
+
+OWN = ["db-0", "site-0", "logs-0"]
+
+
+def place(cluster: WithJobs, namespace: str, name: str, owner: str, node: str = "two", phase: str = "Running") -> None:
+    pod = ready_pod(name)
+    pod["metadata"]["ownerReferences"] = [{"kind": owner, "controller": True}] if owner else []
+    pod["spec"]["nodeName"], pod["status"]["phase"] = node, phase
+    cluster.put("pods", pod, namespace)
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
+    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
+    made = WithJobs()
+    made.put("nodes", machine("two") | {"spec": {}})
+    for name, owner in zip(OWN, ("StatefulSet", "ReplicaSet", "DaemonSet"), strict=True):
+        place(made, "shop", name, owner)
+    place(made, "shop", "unlisted", "ReplicaSet")
+    place(made, "shop", "site-1", "ReplicaSet", node="three")
+    for name, owner in {"theirs": "ReplicaSet", "bare": "", "static": "Node", "proxy": "DaemonSet"}.items():
+        place(made, "team", name, owner)
+    place(made, "team", "done", "Job", phase="Succeeded")
+    place(made, "holdfast", "janitor", "ReplicaSet")
+    yield made
+    made.objects["nodes", None, "two"] = machine("two")
+    await_end_of_asking()
+
+
+def await_end_of_asking() -> None:
+    until(lambda: all(one.name != "drain" for one in threading.enumerate()), "The drain must stop asking")
+
+
+def armed(cluster: Any, pods: list[str] = OWN, seconds: float = 600, *, everybody: bool = False) -> NodeDrained:
+    fault = NodeDrained(HANDS, "two", "shop", pods, seconds, everybody)
+    fault.precheck(cluster)
+    fault.arm(cluster, "")
+    return fault
+
+
+def begun(cluster: Any, **how: Any) -> NodeDrained:
+    (fault := armed(cluster, **how)).inject(cluster)
+    return fault
+
+
+def is_cordoned(cluster: WithJobs) -> bool:
+    return bool(cluster.get("nodes", "two")["spec"].get("unschedulable"))
+
+
+def cordon_by_hand(cluster: WithJobs) -> None:
+    cluster.patch("nodes", "two", {"metadata": {"annotations": {MARK: None}}, "spec": {"unschedulable": True}})
+
+
+@pytest.mark.parametrize(("everybody", "others"), [(False, []), (True, ["theirs", "unlisted"])])
+def test_who_is_evicted(cluster: Any, everybody: bool, others: list[str]) -> None:
+    place(cluster, "team", "site-0", "")  # a namesake
+    fault = begun(cluster, everybody=everybody)
+    await_end_of_asking()
+    assert sorted(cluster.evicted()) == ["db-0", "site-0", *others]
+    assert fault.emptied
+    assert cluster.get("pods", "site-0", "team")
+
+
+def test_the_job_is_armed_before_the_cordon_and_removed_after_it_is_lifted(cluster: Any) -> None:
+    fault = begun(cluster, pods=["db-0"])
+    ((name, job),) = cluster.jobs.items()
+    assert plan_of(job) == {"node": "two", "seconds": 600, "name": name}
+    assert cluster.get("nodes", "two")["metadata"]["annotations"] == {MARK: name}
+    assert "two is cordoned; evicted: db-0" in fault.verify_injected(cluster, 1)
+    with pytest.raises(FaultFailed, match="still cordoned"):
+        fault.verify_reverted(cluster, 1)
+    fault.revert(cluster)
+    done = [one for one in cluster.mutations if not one.startswith(("apply", "delete pods"))]
+    assert done == ["create jobs", "patch nodes", "evict db-0", "patch nodes", f"delete jobs {name}"]
+    assert (is_cordoned(cluster), cluster.get("nodes", "two")["metadata"]["annotations"]) == (False, {})
+    assert "lifted" in fault.verify_reverted(cluster, 1)
+
+
+@pytest.mark.parametrize(("denied", "made"), [(set(), True), ({"get secrets"}, False)])
+def test_only_an_administrator_makes_the_account_of_the_job(cluster: Any, denied: set[str], made: bool) -> None:
+    cluster.denied = denied
+    armed(cluster)
+    assert ("apply ClusterRoleBinding" in cluster.mutations) is made
+
+
+def test_a_refused_eviction_is_asked_for_until_it_is_granted_and_a_granted_one_once(cluster: Any) -> None:
+    cluster.refusing, cluster.lingering = {"db-0": BUDGET}, {"site-0"}
+    fault = begun(cluster)
+    assert "evicted: site-0; refused at first: db-0" in fault.verify_injected(cluster, 1)
+    until(lambda: cluster.evicted().count("db-0") > 2, "It must ask again")
+    assert fault.refused == {("shop", "db-0"): BUDGET}
+    cluster.refusing = {}
+    until(lambda: fault.staying == [("shop", "site-0")], "The eviction must be granted")
+    assert (fault.refused, fault.emptied, cluster.evicted().count("site-0")) == ({}, 0.0, 1)
+    cluster.delete("pods", "site-0", "shop")
+    until(lambda: fault.emptied, "The node must be empty")
+
+
+def test_a_successor_of_the_same_name_is_not_evicted(cluster: Any) -> None:
+    fault = armed(cluster)
+    place(cluster, "shop", "db-0", "StatefulSet", node="three")
+    fault.inject(cluster)
+    await_end_of_asking()
+    assert cluster.get("pods", "db-0", "shop")
+    assert fault.staying == []
+
+
+@pytest.mark.parametrize("by", ["revert", "halt", "time"])
+def test_it_stops_asking_at_its_end(cluster: Any, by: str) -> None:
+    cluster.refusing = {"db-0": BUDGET}
+    fault = begun(cluster, pods=["db-0"], seconds=0.05 if by == "time" else 600)
+    if by == "revert":
+        fault.revert(cluster)
+    elif by == "halt":
+        cluster.patch("nodes", "two", {"metadata": {"annotations": {MARK: None}}, "spec": {"unschedulable": None}})
+    await_end_of_asking()
+    assert (fault.staying, fault.emptied) == ([("shop", "db-0")], 0.0)
+
+
+def test_a_node_that_is_cordoned_already_is_refused(cluster: Any) -> None:
+    cordon_by_hand(cluster)
+    with pytest.raises(Refusal, match="cordoned"):
+        armed(cluster)
+
+
+def test_a_cordon_that_came_while_the_job_was_armed_is_not_taken_over(cluster: Any) -> None:
+    fault = armed(cluster)
+    cordon_by_hand(cluster)
+    with pytest.raises(FaultFailed, match="somebody else has cordoned"):
+        fault.inject(cluster)
+    fault.revert(cluster)
+    assert (is_cordoned(cluster), cluster.evicted()) == (True, [])
+
+
+def test_a_cordon_that_somebody_else_has_taken_over_stays(cluster: Any) -> None:
+    fault = begun(cluster)
+    cordon_by_hand(cluster)
+    fault.revert(cluster)
+    assert (is_cordoned(cluster), cluster.list("jobs")) == (True, [])
+
+
+def test_an_empty_node_that_was_removed_needs_no_uncordon(cluster: Any) -> None:
+    fault = begun(cluster)
+    cluster.delete("nodes", "two")
+    fault.revert(cluster)
+    assert "lifted" in fault.verify_reverted(cluster, 1)
+    assert cluster.list("jobs") == []
+
+
+def test_pods_of_a_daemonset_alone_skip_it(cluster: Any) -> None:
+    with pytest.raises(Skipped, match="a drain leaves logs-0 alone"):
+        armed(cluster, ["logs-0"], everybody=True)
+    assert cluster.mutations == []
+
+
+def test_without_an_armed_job_there_is_no_drain(cluster: Any) -> None:
+    cluster.log[""] = "impossible: its Job cannot patch the node (403)"
+    with pytest.raises(Skipped, match="nothing could be armed to lift the cordon: its Job cannot patch"):
+        armed(cluster)
+    assert cluster.list("jobs") == []
