@@ -20,8 +20,8 @@ from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.components.test_shop_views import POD
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened
+from support.tests.fakes.jobs_fake import BUDGET
 
-BUDGET = ApiError(429, "TooManyRequests", "Cannot evict pod", {"DisruptionBudget": "The budget site needs 2 pods"})
 BESIDE = Beside(MINORITY, POD.name, ["no synchronous replica"])
 
 

@@ -126,6 +126,14 @@ def test_the_network_of_the_node_is_refused_whatever_the_pod_claims(node: Node, 
     assert passes(node.itself, pods.victim)
 
 
+def test_a_pod_that_runs_containers_of_its_own_is_cut_off_at_its_own_address(node: Node, pods: Pods) -> None:
+    inner, outer = node.pod(number=20), node.pod(number=21)
+    (outer.cgroup / "cgroup.procs").write_text(str(inner.pid))  # so it is the pod's oldest process
+    node.begin(cut(outer, both_ways(1)))
+    assert is_lost(pods.peer, outer)
+    assert passes(pods.peer, inner)
+
+
 def test_a_table_that_an_old_kernel_leaves_is_swept_by_the_restarted_agent(node: Node, pods: Pods) -> None:
     node.changed = {"_OWNER = 2": "_OWNER = 1 << 30"}  # a flag that this kernel does not know either
     node.begin(cut(pods.victim, both_ways(1)))

@@ -1,0 +1,197 @@
+"""The Jobs of the node agent: where they run, when there is none, and who removes them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal, Skipped
+from holdfast.faults import intents
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.halt import halt
+from holdfast.faults.intents import ByJob
+from holdfast.faults.node_agent import job
+from holdfast.faults.node_agent.effects import PodsCutOff, VolumesFilled, both_ways, probed_ports
+from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.proof import FaultFailed
+from holdfast.kube import ApiError
+from holdfast.profiles.observer import Source
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import shop
+from support.tests.fakes.jobs_fake import WithJobs, plan_of
+from support.tests.faults.test_janitor import FakeApi, World
+
+NODES = {"db-0": "two", "db-1": "three", "db-2": "two"}
+HANDS = Hands("run", Source(image="mirror.example/python:3.12", pull_secret="mirror"))
+AWAY = ApiError(503, "ServiceUnavailable", "no route to the node")
+
+
+@pytest.fixture
+def cluster() -> Any:
+    made = WithJobs()
+    made.objects = shop().objects
+    for name, node in NODES.items():
+        made.objects["pods", "shop", name]["spec"]["nodeName"] = node
+    return made
+
+
+def cut(seconds: float = 600, **more: Any) -> PodsCutOff:
+    return PodsCutOff(HANDS, "shop", list(NODES), seconds, "cut off", both_ways(1), **more)
+
+
+def runner(cluster: Any) -> FaultRunner:
+    return FaultRunner(cluster, Guards(cluster, "run"), "run")
+
+
+def nothing_is_left(cluster: WithJobs) -> bool:
+    return not cluster.list("jobs") and not intents.read_all(cluster.as_cluster())
+
+
+def test_each_node_gets_one_agent_that_knows_only_its_own_pods_and_has_no_token(cluster: Any) -> None:
+    ready = runner(cluster)
+    injection = ready.inject(cut(timing=lambda: cluster.mutations.append("the right moment")))
+    specs = {name: body["spec"]["template"]["spec"] for name, body in cluster.jobs.items()}
+    told = {spec["nodeName"]: sorted(plan_of(cluster.jobs[name])["pods"]) for name, spec in specs.items()}
+    assert told == {"two": ["db-0", "db-2"], "three": ["db-1"]}
+    for spec in specs.values():
+        assert (spec["automountServiceAccountToken"], spec.get("hostNetwork")) == (False, None)
+        assert not any("hostPath" in one for one in spec["volumes"])
+        assert (spec["containers"][0]["image"], spec["imagePullSecrets"]) == (HANDS.source.image, [{"name": "mirror"}])
+    order = [*dict.fromkeys(cluster.mutations)]
+    assert order == ["create jobs", "the right moment", "create configmaps", "begin", "proof"]
+    ready.end(injection)
+    assert nothing_is_left(cluster)
+
+
+def test_the_code_fits_into_the_annotations_of_a_pod() -> None:
+    notes = job.ArmedJob("agent", "run", Source()).body({"seconds": 1}, {}, {})["spec"]["template"]["metadata"]
+    assert sum(len(key) + len(text.encode()) for key, text in notes["annotations"].items()) < 256 * 1024
+
+
+@pytest.mark.parametrize(
+    ("spec", "told"),
+    [({"hostNetwork": True}, "uses the network of its node"), ({"runtimeClassName": "gVisor"}, "runs in a sandbox")],
+)
+def test_a_pod_out_of_its_reach_skips_it_before_any_job(cluster: Any, spec: Any, told: str) -> None:
+    cluster.objects["pods", "shop", "db-2"]["spec"] |= spec
+    with pytest.raises(Skipped, match=f"db-2 {told}"):
+        runner(cluster).inject(cut())
+    assert cluster.mutations == []
+
+
+def test_a_folder_that_is_no_claim_is_never_filled(cluster: Any) -> None:
+    with pytest.raises(Refusal, match="no claimed volume at /tmp"):
+        runner(cluster).inject(VolumesFilled(HANDS, "shop", ["db-0"], 9, "postgres", "/tmp"))
+    assert cluster.mutations == []
+
+
+def test_one_node_that_cannot_do_it_skips_it_on_all(cluster: Any) -> None:
+    cluster.log["three"] = "impossible: db-1: no nftables"
+    with pytest.raises(Skipped, match="the node agent cannot do it: db-1: no nftables"):
+        runner(cluster).inject(cut())
+    assert "begin" not in cluster.mutations
+    assert nothing_is_left(cluster)
+
+
+def test_a_namespace_that_admits_no_privileged_pod_skips_it_with_the_remedy(cluster: Any) -> None:
+    cluster.admits = False
+    with pytest.raises(Skipped, match=r"\(violates PodSecurity\): see `holdfast rights`"):
+        runner(cluster).inject(cut())
+    assert nothing_is_left(cluster)
+
+
+def test_an_agent_that_crashes_is_an_error_with_its_last_words(cluster: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(job, "_START_S", 0.05)
+    cluster.log["two"] = "python3: not found"
+    with pytest.raises(FaultFailed, match="python3: not found"):
+        runner(cluster).inject(cut())
+    assert nothing_is_left(cluster)
+
+
+@pytest.mark.parametrize(
+    ("words", "told"),
+    [
+        ({"begin": {"error": "ptrace is refused"}}, "ptrace is refused"),
+        ({"proof": {"proofs": {"db-0": "seen", "db-1": "", "db-2": "seen"}}}, "must show its effect in each"),
+    ],
+)
+def test_a_fault_that_does_not_take_in_every_pod_is_ended_in_all(cluster: Any, words: Any, told: str) -> None:
+    cluster.words = words
+    with pytest.raises(FaultFailed, match=told):
+        runner(cluster).inject(cut(), within=0.05)
+    assert cluster.mutations.count("end") == 2
+    assert nothing_is_left(cluster)
+
+
+@pytest.mark.parametrize(
+    ("answer", "told"), [(AWAY, "may have ended too early"), ({"left": ["db-1"]}, "goes on in db-1")]
+)
+def test_an_end_that_is_in_doubt_is_an_error_and_the_jobs_go_all_the_same(cluster: Any, answer: Any, told: str) -> None:
+    ready = runner(cluster)
+    injection, cluster.words = ready.inject(cut()), {"end": answer}
+    with pytest.raises(FaultFailed, match=told):
+        ready.end(injection)
+    assert cluster.list("jobs") == []
+
+
+def test_an_agent_that_has_left_after_its_time_is_no_error(cluster: Any) -> None:
+    ready = runner(cluster)
+    injection, cluster.words = ready.inject(cut(1e-6)), {"end": AWAY}
+    ready.end(injection)
+    assert nothing_is_left(cluster)
+
+
+def test_the_probed_ports_are_those_of_every_probe_over_the_network_and_of_sidecars() -> None:
+    main = {
+        "ports": [{"name": "web", "containerPort": 80}, {"containerPort": 5432}],
+        "readinessProbe": {"httpGet": {"port": "web"}},
+        "livenessProbe": {"tcpSocket": {"port": 81}},
+        "startupProbe": {"exec": {"command": ["true"]}},
+    }
+    sidecar = {"startupProbe": {"grpc": {"port": 82}}, "livenessProbe": {"httpGet": {"port": "web"}}}
+    assert probed_ports({"spec": {"containers": [main], "initContainers": [sidecar]}}) == [80, 81, 82]
+
+
+def test_halt_deletes_the_jobs_of_a_fault(cluster: Any) -> None:
+    runner(cluster).inject(cut())
+    (told,) = halt(cluster, fake(node_faults=None))
+    assert all(f"the Job {name} is deleted" in told for name in cluster.jobs)
+    assert nothing_is_left(cluster)
+
+
+class Api(FakeApi):
+    """Whose Jobs are those of faults."""
+
+    def list(self, path: str, labels: str) -> Any:
+        found, time = super().list(path, labels)
+        return [] if path.endswith("jobs") and labels != "holdfast.dev/role=fault" else found, time
+
+    def delete(self, path: str) -> None:
+        assert "/jobs/" not in path or path.endswith("?propagationPolicy=Background"), "or its pod would stay"
+        super().delete(path)
+
+
+@pytest.fixture
+def world() -> World:
+    made = World()
+    made.api.__class__, made.api.jobs = Api, {"agent-a": "a"}
+    return made
+
+
+def test_the_janitor_deletes_the_job_of_an_overdue_fault_and_no_sooner(world: World) -> None:
+    world.api.add(ByJob("holdfast", "agent-a"))
+    world.let_pass(58)
+    assert world.api.jobs == {"agent-a": "a"}
+    world.let_pass(4)
+    assert (world.api.jobs, world.api.intents) == ({}, {})
+
+
+def test_the_janitor_deletes_an_armed_job_of_a_dead_run_that_no_intent_names(world: World) -> None:
+    world.let_pass(10)
+    world.alive = False
+    world.let_pass(28)
+    assert world.api.jobs == {"agent-a": "a"}
+    world.let_pass(10)
+    assert world.api.jobs == {}

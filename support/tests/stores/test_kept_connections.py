@@ -1,0 +1,115 @@
+"""The writer beside a primary keeps its connection to a real PostgreSQL or Redis for as long as that works."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from support.tests.stores.lab import ADDRESSES, until
+from support.tests.stores.postgres_lab import Members, writing
+from support.tests.stores.redis_lab import Servers
+
+Write = Callable[[], Awaitable[str]]
+
+
+def play(run: Any, story: Callable[[Write], Awaitable[None]]) -> None:
+    """In one event loop, as in the observer. The story gets the outcome of each attempt that it asks for."""
+    probe, numbers = run._probe, iter(range(99))
+
+    async def write() -> str:
+        return str((await probe.attempt(next(numbers))).outcome)
+
+    async def whole() -> None:
+        try:
+            await story(write)
+        finally:
+            probe.close()
+
+    asyncio.run(whole())
+
+
+@pytest.fixture
+def traffic(members: Members, tmp_path: Path) -> Iterator[Any]:
+    database = members.scenario(tmp_path).installation.database
+    with writing(database) as made:
+        database.write_beside(made, database.leading_pod())
+        try:
+            yield made
+        finally:
+            members.do("ALTER ROLE holdfast LOGIN")
+
+
+SESSIONS = "FROM pg_stat_activity WHERE usename = 'holdfast'"
+
+
+def test_postgres_is_written_to_on_a_connection_that_could_no_longer_be_opened(members: Members, traffic: Any) -> None:
+    async def beside(write: Write) -> None:
+        assert await write() == "ok"
+        members.do("ALTER ROLE holdfast NOLOGIN")
+        await asyncio.sleep(0.6)  # longer than any other writer keeps one
+        assert [await write() for _ in range(3)] == ["ok"] * 3
+        members.do("ALTER ROLE holdfast LOGIN")
+
+    async def usual(write: Write) -> None:
+        assert await write() == "ok"
+        members.do("ALTER ROLE holdfast NOLOGIN")
+        assert await write() == "fail"
+
+    play(traffic.others[-1], beside)
+    play(traffic.run, usual)
+    until(lambda: members.do(f"SELECT count(*) {SESSIONS}") == 0, "the kept connection is closed")
+
+
+def test_a_connection_that_postgres_has_ended_is_replaced(members: Members, traffic: Any) -> None:
+    async def story(write: Write) -> None:
+        assert await write() == "ok"
+        members.do(f"SELECT count(pg_terminate_backend(pid, 30000)) {SESSIONS}")
+        assert [await write() for _ in range(2)] == ["info", "ok"]
+
+    play(traffic.others[-1], story)
+
+
+@pytest.fixture
+def cache(servers: Servers) -> Any:
+    servers.replicate()
+    servers.watch()
+    return servers.scenario().installation.cache
+
+
+def beside(cache: Any) -> Any:
+    traffic = cache.write()
+    cache.write_beside(traffic, cache.leading_pod())
+    return traffic.others[-1]
+
+
+def test_redis_is_written_to_on_one_connection_without_a_replica_until_it_refuses(servers: Servers, cache: Any) -> None:
+    run, master = beside(cache), ADDRESSES[0]
+
+    async def do(*words: str) -> Any:
+        return await asyncio.to_thread(servers.do, master, *words)
+
+    async def writers() -> list[str]:
+        return [line.split()[0] for line in (await do("CLIENT", "LIST")).splitlines() if " cmd=client|info " in line]
+
+    async def story(write: Write) -> None:
+        servers.kill(1)
+        assert await write() == "ok"
+        (first,) = await writers()
+        await do("CONFIG", "SET", "min-replicas-to-write", "2")
+        assert await write() == "fail"
+        await do("CONFIG", "SET", "min-replicas-to-write", "0")
+        assert (await write(), await writers()) == ("ok", [first])
+        await do("CLIENT", "KILL", "ID", first.removeprefix("id="))
+        assert [await write() for _ in range(2)] == ["info", "ok"]
+
+    play(run, story)
+
+
+def test_the_cause_names_the_settings_of_the_master(servers: Servers, cache: Any) -> None:
+    servers.do(ADDRESSES[0], "CONFIG", "SET", "min-replicas-max-lag", "30")
+    (cause,) = cache.confirms_alone(cache.leading_pod())
+    assert cause.endswith("without any replica (min-replicas-to-write 0, min-replicas-max-lag 30)")
