@@ -129,7 +129,7 @@ def _profile(options: argparse.Namespace) -> int:
 
     if options.file is not None:
         os.environ["HOLDFAST_PROFILE"] = options.file or ","  # an empty name must not mean holdfast.yaml
-    return profile_commands.check(print, offline=options.offline, read_only=options.read_only)
+    return profile_commands.check(print, offline=options.offline, read_only=options.read_only, full=options.full)
 
 
 def _steps(options: argparse.Namespace) -> int:
@@ -287,6 +287,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     profile.add_argument("--offline", action="store_true", help="check only the file, and ask no cluster")
     profile.add_argument("--read-only", action="store_true", help="install no observer, and so sign in nowhere")
+    profile.add_argument("--full", action="store_true", help="list every fault and pod, also of a large profile")
     steps = command("steps", "list the steps, each with an example and the values of its parameters", _steps)
     steps.add_argument("about", nargs="*", help="filter by these words, such as `database` or the name of a system")
     upgrade = command("upgrade", "rewrite profiles, features and imports of an earlier release", _upgrade)

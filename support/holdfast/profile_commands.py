@@ -35,8 +35,11 @@ def check_files(say: Say) -> None:
     os.environ[_PROFILE] = ",".join(names)  # children run in another folder
 
 
-def check(say: Say, *, offline: bool, read_only: bool = False) -> int:
-    """Checks the chosen profiles; unless `offline` against their cluster, and unless `read_only` by trying them."""
+def check(say: Say, *, offline: bool, read_only: bool = False, full: bool = False) -> int:
+    """Checks the chosen profiles; unless `offline` against their cluster, and unless `read_only` by trying them.
+
+    `full`: the list of faults is not shortened.
+    """
     if not profile_names():
         raise Refusal(
             "The name of the profile is empty.", "Give its file or name, or fill in holdfast.yaml.", ExitCode.USAGE
@@ -53,6 +56,7 @@ def check(say: Say, *, offline: bool, read_only: bool = False) -> int:
     except Refusal:
         say("It was not compared with a cluster; --offline checks only the file.")
         raise
+    from holdfast.runner.fault_plan.listing import with_faults
     from holdfast.runner.profile_check import check as compare  # which takes a second to load
     from holdfast.runner.profile_trial import observer_for, tried
 
@@ -63,7 +67,7 @@ def check(say: Say, *, offline: bool, read_only: bool = False) -> int:
             observer: Observer | str = "--read-only" if read_only else "no run could begin"
         else:
             observer = observer_for(cluster, where.platform, profile)
-        checked = tried(checked, cluster, where.platform, observer)
+        checked = with_faults(tried(checked, cluster, where.platform, observer), where.platform, observer, full=full)
         say("\n".join(checked.lines()))
         code = code or checked.exit_code
     return code

@@ -13,7 +13,7 @@ from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.victim import Loss, Trouble, Victim
 from holdfast.scenario.world import World
 
-_NEXT_S = 60.0  # to wait for the next call
+NEXT_S = 60.0  # to wait for the next call
 _WRITTEN_S = 15.0  # seconds until a call that was held is in the log, too
 _HELD_MS = 10_000  # for which a hanging call is held: longer than any promised response time
 
@@ -60,7 +60,7 @@ def lasting(service: str, plan: str) -> Trouble:
 
 
 def _next(service: str, number: int, plan: str) -> Loss:
-    return lambda world: disturb(world, service, f"{plan},count={number}", _NEXT_S)
+    return lambda world: disturb(world, service, f"{plan},count={number}", NEXT_S)
 
 
 def delay(world: World, service: str, late: float, seconds: float) -> None:

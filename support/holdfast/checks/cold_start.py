@@ -23,7 +23,7 @@ from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, begin
 
-_POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died
+POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died
 
 
 @dataclass(slots=True)
@@ -58,7 +58,7 @@ def cut_all_power(world: World, seconds: float) -> Failover:
     """
     incident, start = _begin(world)
     incident.missing = "missing after the power was back"
-    fault, ready = ClusterPowerOff(node_faults(world), _POWER_BACK_S), injector(world)
+    fault, ready = ClusterPowerOff(node_faults(world), POWER_BACK_S), injector(world)
     incident.bar = recovery_budget.delivered()
     incident.injection = ready.inject(fault, [_LastLook(incident.traffic.run)], all_pods(world.installation))
     incident.traffic.abandon()

@@ -29,7 +29,7 @@ from holdfast.workloads.replacement import await_full_number
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _MOVES = 4  # pods that are replaced until one is scheduled on the node
 _LOOKED = 50  # requests through each ingress node that a verdict needs before the fault: five seconds at ten a second
-_NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast has died
+NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast has died
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +88,7 @@ def node_to_lose(world: World) -> Node:
     Where there is none, the database is switched over, or pods are replaced until one is scheduled there. Raises
     Unknown when that does not help.
     """
-    wanted = _spread(world.installation)
+    wanted = spread(world.installation)
     found = sorted(_nodes(world.installation, wanted), key=lambda one: len(one.lacking))
     if not found:
         raise Unknown("there is no node that may fail")
@@ -136,7 +136,7 @@ LOADS: Mapping[str, Callable[[World], None]] = {
 }
 
 
-def _spread(system: Installation) -> list[str]:
+def spread(system: Installation) -> list[str]:
     """Every workload with several pods.
 
     Most members of stores are spread over all nodes anyway.
@@ -187,7 +187,7 @@ def cut_power(world: World) -> LostNode:
     )
     incident = LostNode(world, traffic, leader, node, entrances=list(left))
     incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
-    fault = node_lost(world, node.name, _NODE_BACK_S, "power-off")
+    fault = node_lost(world, node.name, NODE_BACK_S, "power-off")
     return incident.strike(fault, bar, affected_by_loss_of(system, node.name))
 
 

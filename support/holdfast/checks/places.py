@@ -8,15 +8,13 @@ from dataclasses import dataclass
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.kube import Json
-from holdfast.kube.workloads import is_schedulable
+from holdfast.kube.workloads import ZONE, is_schedulable
 from holdfast.scenario import disturbances, lost_nodes
 from holdfast.scenario.fault_injection import warm_up
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
 from holdfast.stores.store import Store
-
-ZONE = "topology.kubernetes.io/zone"
 
 
 @dataclass(slots=True)

@@ -15,7 +15,7 @@ from holdfast.kube.rbac import Permission, lacking
 from holdfast.kube.workloads import Workload, claims_of, crash_looping, instances, is_finished, is_ready, is_schedulable
 from holdfast.observer.install import NAMESPACE
 
-_LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
+LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
 _MOST_OPEN = 4  # concurrent faults of one run; no shipped scenario needs more
 RUSH = "rush"  # the fault kind of generated load
 _WORKLOADS = ("deployments", "statefulsets")
@@ -151,10 +151,10 @@ class Guards:
 
     def _bounded(self, reach: Reach) -> None:
         """Limits the duration, and rejects duplicate targets."""
-        if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= _LONGEST_S):
+        if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= LONGEST_S):
             raise unsafe_target(
                 f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
-                f"Let it end after {_LONGEST_S:g} s at most.",
+                f"Let it end after {LONGEST_S:g} s at most.",
             )
         if (reach.machines or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
             raise unsafe_target(f"An instance is named twice in {reach.target}.", "Name each of them once.")

@@ -12,6 +12,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import error_for
 from holdfast.kube.kinds import Json
 
+ZONE = "topology.kubernetes.io/zone"  # the label of a node
 _FINISHED = ("Succeeded", "Failed")  # an evicted pod has failed
 _MISSING_KEY = re.compile(r"couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?:\S+/)?(?P<name>\S+)")
 _SHORT = 200  # characters of a reason told by Kubernetes; its first sentence says it

@@ -7,10 +7,20 @@ from typing import Any
 
 from holdfast.base.errors import Refusal
 from holdfast.runner import lifecycle, needs, rerun, shared_faults, stopping
+from holdfast.runner.fault_plan import sentences
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.workspace import refuse_foreign_start
+from holdfast.scenario.hits import Announced
 
-__all__ = ["after_all", "after_scenario", "after_step", "before_all", "before_features", "before_scenario"]
+__all__ = [
+    "after_all",
+    "after_scenario",
+    "after_step",
+    "before_all",
+    "before_features",
+    "before_scenario",
+    "before_step",
+]
 
 
 def before_features(features: Any, config: Any) -> Any:
@@ -44,8 +54,16 @@ def before_scenario(context: Any, scenario: Any) -> None:
         context.world = lifecycle.begin(context.suite, tags, subject.entry)
 
 
+def before_step(context: Any, step: Any) -> None:
+    """Limits the step's faults to what `holdfast profile check` lists for it."""
+    if "world" in context:
+        context.world.things.put(sentences.announced(step, context.world))
+
+
 def after_step(context: Any, step: Any) -> None:
     """A step's finding counts only while the run still holds its lease."""
+    if "world" in context:
+        context.world.things.put(Announced())  # a team's hook, or its step that has called this one, goes on
     needs.skip_if_told(context.scenario, step)
     rerun.note_red_step(context.config, context.scenario, step)
     try:

@@ -37,6 +37,14 @@ def skip_if_told(scenario: Any, step: Any) -> None:
         scenario.skip(reason)
 
 
+def decisive(needs: Iterable[Tag]) -> list[Tag]:
+    """Those that must be met: with @needs.node_loss the node agent may stand in for the platform."""
+    asked = list(needs)
+    if any(one.name == "needs.node_loss" for one in asked):
+        return [one for one in asked if one.name not in ("needs.node_power", "needs.node_network")]
+    return asked
+
+
 class Needs:
     """Asks the live cluster, the platform and the profile; each question at most once in a run."""
 
@@ -52,10 +60,7 @@ class Needs:
 
     def lacking(self, needs: Iterable[Tag]) -> str:
         """Why a scenario with these needs cannot run here; empty when it can."""
-        asked = list(needs)
-        if any(one.name == "needs.node_loss" for one in asked):
-            asked = [one for one in asked if one.name not in ("needs.node_power", "needs.node_network")]
-        return "; ".join(dict.fromkeys(filter(None, map(self._lacking, asked))))
+        return "; ".join(dict.fromkeys(filter(None, map(self._lacking, decisive(needs)))))
 
     def _lacking(self, need: Tag) -> str:
         word = need.name.removeprefix("needs.")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cache, partial
 from typing import Any, TypeVar
@@ -28,7 +28,7 @@ from holdfast.profiles.subject import about
 from holdfast.runner import rbac
 from holdfast.runner.equipment import guards_of
 from holdfast.runner.lifecycle import refuse_absent_system
-from holdfast.runner.needs import Needs
+from holdfast.runner.needs import Needs, decisive
 from holdfast.runner.subjects import Subject, subjects_of
 from holdfast.runner.tags import Tag, needs, promise_ids, waived
 from holdfast.scenario.services import Addresses
@@ -45,6 +45,7 @@ _NAMED, _BY_EXEC = 8, {"needs.freezing"}  # subjects of one feature that are tol
 _PLACES = ("secret", "password", "user_from", "database_from", "certificate", "key")  # keys that name a Secret
 _TRIED = "needs.network_policies"  # a run finds it out by connections between pods of its own
 _BREAKING, _OF_MACHINES = {"disruptive", "destructive"}, {"needs.node_power", "needs.node_network"}
+_OF_PLACES = {"needs.drain", "needs.zones"}  # these hit whatever the profile has on a node or in a zone
 
 T = TypeVar("T")
 Question = Callable[[], Sequence[str]]  # what is wrong, each in a sentence
@@ -67,6 +68,10 @@ class Checked:
     warnings: Sequence[str] = ()  # NetworkPolicies that keep the observer out, where they are enforced
     tried: Sequence[str] = ()  # what signing in and asking has shown, or why that was not done
     profile: Profile | None = None  # as the cluster completes it
+    breaking: Sequence[tuple[Subject, Any]] = ()  # behave's scenarios that would run and may inject faults
+    snapshot: Cluster | None = None  # the namespace as it was read
+    primaries: Mapping[str, str] = field(default_factory=dict)  # store -> pod, where it was asked
+    faults: Sequence[str] = ()  # the lines that list each fault
 
     @property
     def exit_code(self) -> int:
@@ -103,6 +108,7 @@ class Checked:
             names = dict.fromkeys(name for some in promises for name in some.split(", "))
             yield f"{len(promises)} would be skipped, because {reason}: {', '.join(names)}"
         yield from _listed("A full run would stop, for a while:", self.hit)
+        yield from self.faults
         yield from (f"But: {one}" for one in self.refusals)
         yield from self.open
 
@@ -130,7 +136,10 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
     ours = living_in(home) if asleep else None
     wrong = {word: _complaints(state, asleep=asleep) for word, state in states.items()}
     wrong |= {what: _or_error(question) for what, question in _questions(cluster, found, parts, asleep=asleep)}
-    chosen, skipped, broken = _planned(cluster, platform, name, found)
+    chosen, skipped, breaking = _planned(cluster, platform, name, found)
+    broken = {word for subject in {subject for subject, _ in breaking} for word in _victims(found, subject)}
+    of_places = _OF_PLACES if platform.node_faults else _OF_PLACES | _OF_MACHINES
+    broken |= {*found.entries} if any(tags & of_places for _, tags in chosen) else set()
     tried = {word: state for word, state in states.items() if word in broken}
     cordons, everywhere = _cordons(cluster, tried) if tried else ([], False)
     return Checked(
@@ -139,12 +148,14 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
         differences=list(dict.fromkeys(text for what, told in wrong.items() for text in _told(what, told))),
         chosen=chosen,
         skipped=skipped,
-        hit=list(_hit(tried, chosen)),
+        hit=list(_hit(tried, chosen, machines=bool(platform.node_faults))),
         refusals=[*_refusals(cluster, found, chosen), *cordons],
         cordoned=everywhere,
         open=list(_left_open(cluster, found)) if tried else [],
         warnings=list(_shut_out(cluster, found, states)),
         profile=found,
+        breaking=breaking,
+        snapshot=cluster,
     )
 
 
@@ -241,9 +252,10 @@ def _more_owners(cluster: Cluster, profile: Profile, parts: Parts, word: str) ->
 
 def _planned(
     cluster: Cluster, platform: ClusterProvider, name: str, profile: Profile
-) -> tuple[list[Scenario], dict[str, list[str]], set[str]]:
-    """The scenarios that would run, reason -> promises of each that would not, and the entries that would be hit."""
-    today, chosen, skipped, hit = datetime.now(UTC).date(), list[Scenario](), dict[str, list[str]](), set[str]()
+) -> tuple[list[Scenario], dict[str, list[str]], list[tuple[Subject, Any]]]:
+    """The scenarios that would run, reason -> promises of each that would not, and those that would inject faults."""
+    today, chosen, skipped = datetime.now(UTC).date(), list[Scenario](), dict[str, list[str]]()
+    breaking: list[tuple[Subject, Any]] = []
     whole = Needs(cluster, platform, profile)
 
     @cache
@@ -258,19 +270,20 @@ def _planned(
 
     for file, feature in features_of():
         subjects = [one for one in subjects_of(str(file), {name: profile}, feature.tags) if not one.missing]
-        scenarios = [{str(tag) for tag in one.effective_tags} for one in feature.walk_scenarios()] if subjects else []
-        plans = [(tags, waived(tags, today), needs(tags), ", ".join(promise_ids(tags))) for tags in scenarios]
+        scenarios = [(one, set(map(str, one.effective_tags))) for one in feature.walk_scenarios()] if subjects else []
+        plans = [(one, tags, waived(tags, today), needs(tags), ", ".join(promise_ids(tags))) for one, tags in scenarios]
         for subject in subjects:
             title = f"{feature.name} ({subject})" if subject.named and len(subjects) <= _NAMED else str(feature.name)
-            for tags, reason, wanted, ids in plans:
+            for scenario, tags, reason, wanted, ids in plans:
                 # What takes a command in a pod is asked for the first few subjects only.
-                asked = [tag for tag in wanted if tag.name not in _BY_EXEC or subject in subjects[:_NAMED]]
-                if reason := reason or "; ".join(filter(None, (lack(subject.entry, tag) for tag in asked))):
+                asked = [tag for tag in decisive(wanted) if tag.name not in _BY_EXEC or subject in subjects[:_NAMED]]
+                lacks = (lack(subject.entry, tag) for tag in asked)
+                if reason := reason or "; ".join(dict.fromkeys(filter(None, lacks))):
                     skipped.setdefault(reason, []).append(ids or title)
                 else:
                     chosen.append((title, tags))
-                    hit.update(_victims(profile, subject) if tags & _BREAKING else ())
-    return chosen, skipped, hit
+                    breaking += [(subject, scenario)] if tags & _BREAKING else []
+    return chosen, skipped, breaking
 
 
 def _victims(profile: Profile, subject: Subject) -> Iterable[str]:
@@ -281,14 +294,14 @@ def _victims(profile: Profile, subject: Subject) -> Iterable[str]:
     return [name, *profile.stores[name].companions(name)] if name else profile.entries
 
 
-def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario]) -> Iterator[str]:
-    """The workloads and nodes that a full run may stop."""
+def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario], *, machines: bool) -> Iterator[str]:
+    """The workloads and nodes that a full run may stop. `machines`: whether the platform can make nodes fail."""
     there = {word: one for word, one in states.items() if isinstance(one, PartState) and one.exists}
     if any(tags & _BREAKING for _, tags in chosen):
         yield from (f"{word}: pods of {one.name}" for word, one in there.items())
-    if any(tags & _OF_MACHINES for _, tags in chosen):
-        machines = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
-        which = ", ".join(machines) or "those on which they will run"
+    if machines and any(tags & _OF_MACHINES for _, tags in chosen):
+        nodes = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
+        which = ", ".join(nodes) or "those on which they will run"
         yield f"nodes, with everything that runs there: {which} (`lacks: {{destructive: REASON}}` spares them)"
 
 

@@ -80,8 +80,10 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
         return replace(checked, tried=[f"Not tried, so nothing is known of passwords, ports and pages: {why}."])
     assert isinstance(observer, Observer)
     suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(_no_faults))
+    primaries: dict[str, str] = {}
     with ThreadPoolExecutor(_AT_ONCE) as pool:
-        results = dict(zip(subjects, pool.map(partial(_try, suite, Deadline(_BEGIN_S)), subjects), strict=True))
+        answers = pool.map(partial(_try, suite, Deadline(_BEGIN_S), primaries), subjects)
+        results = dict(zip(subjects, answers, strict=True))
     done = {name: result for name, result in results.items() if result is not None}
     wrong = [f"{name}: {text}" for name, (texts, _) in done.items() for text in texts]
     lines = [f"Signed in and asked, from the namespace {NAMESPACE}:"]
@@ -89,17 +91,16 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
     lines += [f"  {len(results) - len(done)} more were not tried, for want of time"] if results != done else []
     answered = {name for name, (texts, _) in done.items() if not texts}
     warnings = [] if answered == set(subjects) else checked.warnings
-    return replace(
-        checked, differences=[*checked.differences, *wrong], tried=lines if lines[1:] else [], warnings=warnings
-    )
+    differences, lines = [*checked.differences, *wrong], lines if lines[1:] else []
+    return replace(checked, differences=differences, tried=lines, warnings=warnings, primaries=primaries)
 
 
 def _no_faults() -> FaultSession:
     raise Unknown("a check of the profile breaks nothing")
 
 
-def _try(suite: Suite, deadline: Deadline, subject: str) -> tuple[Sequence[str], str] | None:
-    """What is wrong, and else what was found; None when its turn came too late."""
+def _try(suite: Suite, deadline: Deadline, primaries: dict[str, str], subject: str) -> tuple[Sequence[str], str] | None:
+    """What is wrong, and else what was found; None when its turn came too late. Notes a store's primary."""
     if deadline.over:
         return None
     world = World(suite, "check", subject)
@@ -110,7 +111,8 @@ def _try(suite: Suite, deadline: Deadline, subject: str) -> tuple[Sequence[str],
         store = store_of(system, suite.profile.stores[subject].noun)
         if wrong := store.try_out():
             return wrong, ""
-        told, risks = f"{store.leading_pod().name} leads", store.risks(Deadline(LOOK_S))
+        primaries[subject] = store.leading_pod().name
+        told, risks = f"{primaries[subject]} leads", store.risks(Deadline(LOOK_S))
     except _TROUBLE as error:
         lines = str(error).splitlines()
         return ["\n    ".join(lines[1:] if lines[0].startswith("The suite cannot get") else lines)], ""

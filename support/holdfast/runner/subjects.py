@@ -104,14 +104,20 @@ def _titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
     return {name: title if number[title] == 1 else name for name, title in short.items()}
 
 
+def worded_for(subject: Subject, profile: Profile, sentence: str) -> str:
+    """A step with the name of the store, in a feature that runs for each store of a website."""
+    if not subject.store:
+        return sentence
+    return sentence.replace(_ANY_STORE, f'the {profile.stores[subject.store].noun} "{subject.store}" that it uses')
+
+
 def _made_for(feature: Any, subject: Subject, profiles: Mapping[str, Profile]) -> Any:
     made = copy.deepcopy(feature) if subject.named else feature
     made.subject = subject
     if subject.named:
         made.name = f"{feature.name} ({subject}{f', with {subject.store}' if subject.store else ''})"
     for step in (step for one in made.walk_scenarios() for step in one.all_steps) if subject.store else ():
-        noun = profiles[subject.profile].stores[subject.store].noun
-        step.name = step.name.replace(_ANY_STORE, f'the {noun} "{subject.store}" that it uses')
+        step.name = worded_for(subject, profiles[subject.profile], step.name)
     if subject.profile:
         apply_limits(made, profiles[subject.profile].limits)
     return made

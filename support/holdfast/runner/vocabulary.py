@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass, field
 from decimal import Decimal
 from pathlib import Path
@@ -331,13 +331,18 @@ def _load(scope: Scope) -> None:
             behave.use_default_step_matcher()
 
 
-@contextmanager
-def everything() -> Iterator[None]:
+def everything() -> AbstractContextManager[None]:
     """Meanwhile behave knows the steps and words of all systems: to explain a sentence that is not in play."""
+    return only(_named())
+
+
+@contextmanager
+def only(scope: Scope) -> Iterator[None]:
+    """Meanwhile behave knows the steps and words of this scope, and no others."""
     before, steps, types = (_STATE.scope, _STATE.files), registry.steps, dict(ParseMatcher.TYPE_REGISTRY)
     registry.clear()
     try:
-        _load(_named())
+        _load(scope)
         yield
     finally:
         (_STATE.scope, _STATE.files), registry.steps = before, steps

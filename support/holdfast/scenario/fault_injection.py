@@ -20,6 +20,7 @@ from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.drift import Arrangement, arrangement, is_as_before
+from holdfast.scenario.hits import Announced
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.recovery import (
     Restarts,
@@ -66,6 +67,7 @@ class Injector:
 
         `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
         """
+        (self.world.things.find(Announced) or Announced()).demand(fault, self.system)
         self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is

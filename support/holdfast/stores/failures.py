@@ -25,7 +25,7 @@ from holdfast.stores.leaders import demand_one_leader, refuse_loss
 from holdfast.stores.store import store_of
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
+NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
 _TAKEOVER_S = 30.0  # until another member leads: what the general features promise for one failure
 _NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
 
@@ -90,7 +90,7 @@ def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failove
 
 def cut_power(world: World, noun: str) -> Failover:
     incident = begin(world, noun)
-    return _lose_node(incident, node_lost(world, incident.leader.node, _NODE_BACK_S, "power-off"))
+    return _lose_node(incident, node_lost(world, incident.leader.node, NODE_BACK_S, "power-off"))
 
 
 def cut_off(world: World, noun: str, seconds: float) -> Failover:

@@ -19,7 +19,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 
-_HANGS_S = 150.0  # seconds: far longer than a restart may take; the restart ends it
+HANGS_S = 150.0  # seconds: far longer than a restart may take; the restart ends it
 _LOOK_EVERY_S = 0.25  # between two reads of the EndpointSlices
 _NEEDED = 100  # requests to each other pod that a verdict needs
 _ANSWER_S = 3.0  # seconds for one answer of the pod that is back
@@ -52,7 +52,7 @@ def hang_one(world: World, part: str) -> Hanging:
         raise Unknown(f"{len(pods)} pods of the application are ready, two are needed")
     blind = _blind_check(system, pods[0])
     ready, before = injector(world), SYSTEM_CLOCK.now()
-    injection = ready.inject(application.frozen([pods[0]], _HANGS_S), [traffic.run], [pods[0]])
+    injection = ready.inject(application.frozen([pods[0]], HANGS_S), [traffic.run], [pods[0]])
     in_effect = traffic.run.to_suite_time(traffic.run.marks[injection.after])
     return Hanging(system, pods[0], injection, before, in_effect, blind=blind)
 

@@ -194,10 +194,7 @@ def ask_for_two_of_each(world: World) -> Maintenance:
     """
     begin_to_count(world)
     asked: list[Evictions] = []
-    if world.subject in world.installation.profile.web:
-        workloads = [world.the(Workload, name) for name in world.installation.serving]
-    else:
-        workloads = [one for one in world.installation.workloads if one.entry.least > 1]
+    workloads = [world.the(Workload, name) for name in maintained(world.installation)]
     for one in workloads:
         asked.append(_evict_two(world, one, alongside=bool(asked)))
         if asked[-1].wrong():
@@ -209,6 +206,13 @@ def ask_for_two_of_each(world: World) -> Maintenance:
     ]
     attach_table("Responses to the evictions", ["workload", "first", "second"], rows)
     return Maintenance(asked, [one.name for one in workloads])
+
+
+def maintained(system: Installation) -> Sequence[str]:
+    """The workloads in which `ask_for_two_of_each` evicts."""
+    if system.subject in system.profile.web:
+        return system.serving
+    return [one.name for one in system.workloads if one.entry.least > 1]
 
 
 def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Evictions:

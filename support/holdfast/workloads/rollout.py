@@ -25,7 +25,7 @@ from holdfast.scenario.world import World
 from holdfast.workloads.hung_instance import in_service
 from holdfast.workloads.replacement import begin_to_count
 
-_ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
+ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
 _NEXT_S = 300.0  # seconds until the next workload of a website may be released
 _ANSWER_S = 3.0  # seconds for one answer of a pod
 _LOOK_EVERY_S = 0.5  # between two reads of the endpoints
@@ -95,11 +95,18 @@ def release(world: World, part: str = "") -> Release:
             world, f"version {_NEW}", _template_patch(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part
         )
     anew = {"metadata": {"annotations": {_RELEASED: system.run}}}
-    *first, last = [part] if part and not world.subject else reversed(system.serving)
+    *first, last = released_by(system, part)
     for part in first:
         world.things.put(_roll_out(world, "the same version", anew, part=part))
         demand_complete(world, _NEXT_S)
     return _roll_out(world, "the same version", anew, part=last)
+
+
+def released_by(system: Installation, part: str = "") -> list[str]:
+    """The workloads that `release` rolls out, in that order."""
+    if system.version_setting and not system.is_website:
+        return [part or system.application]
+    return [part] if part and not system.subject else list(reversed(system.serving))
 
 
 def release_defect(defect: str, world: World) -> Release:
@@ -142,7 +149,7 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     ready, at = injector(world), SYSTEM_CLOCK.now()
     kind = f"{entry.kind.lower()}s"
-    fault = Released(system.namespace, entry.name, change, what, _ROLLBACK_S, workload=kind, others=entry.names[1:])
+    fault = Released(system.namespace, entry.name, change, what, ROLLBACK_S, workload=kind, others=entry.names[1:])
     injection = ready.inject(fault, [traffic.run], [])
     return Release(system, injection, at, old, state.wanted, version, name)
 

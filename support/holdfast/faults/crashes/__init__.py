@@ -99,7 +99,7 @@ class PodsKilled(NothingToRevert):
         found = {pod["metadata"]["name"]: pod for pod in cluster.list("pods", self.namespace)}
         self._kills = []
         for name in self.pods or [""]:
-            if not (running := _running(found.get(name, {}))):
+            if not (running := running_containers(found.get(name, {}))):
                 sentence = f"Nothing runs in the pod {self.namespace}/{name} that could be killed."
                 raise unsafe_target(sentence, "Wait until the system is whole.")
             self._uids[name] = found[name]["metadata"]["uid"]
@@ -130,7 +130,7 @@ class PodsKilled(NothingToRevert):
         return f"SIGKILL by {ways} ended every container of {self.target}; deleted afterwards, and gone"
 
 
-def _running(pod: Json) -> list[str]:
+def running_containers(pod: Json) -> list[str]:
     status = pod.get("status", {})
     statuses = [*status.get("containerStatuses", []), *status.get("initContainerStatuses", [])]
     return [one["name"] for one in statuses if "running" in one.get("state", {})]

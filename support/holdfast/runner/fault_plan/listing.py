@@ -1,0 +1,174 @@
+"""The list of faults in `holdfast profile check`: for each its promises, sentence, duration, mechanism and targets."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache, partial
+from types import SimpleNamespace
+from typing import Any, NoReturn
+
+from behave.step_registry import registry
+
+from holdfast.base.limits import Limits
+from holdfast.base.settings import settings_from
+from holdfast.base.waiting import Unknown
+from holdfast.clusters.base import ClusterProvider
+from holdfast.discovery.namespace import at_once
+from holdfast.faults.guards import LONGEST_S
+from holdfast.kube import ApiError
+from holdfast.observer.observer import Observer
+from holdfast.profiles import Profile
+from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.profiles.systems import systems_in
+from holdfast.runner import vocabulary
+from holdfast.runner.fault_plan import sentences
+from holdfast.runner.fault_plan.mechanisms import Mechanisms
+from holdfast.runner.fault_plan.places import Places
+from holdfast.runner.fault_plan.targets import Targets
+from holdfast.runner.grammar import is_disruptive
+from holdfast.runner.installations import installation_for
+from holdfast.runner.profile_check import Checked
+from holdfast.runner.reading.spelling import respelt
+from holdfast.runner.subjects import Subject, worded_for
+from holdfast.runner.tags import promise_ids
+from holdfast.scenario.hits import PLACES, Hit, Means, Whom
+from holdfast.scenario.suite import Lazy, Suite
+from holdfast.scenario.world import Things, World
+
+_SUBJECTS = 8  # that are listed unless all are asked for: each takes a few commands in its pods
+_WORKLOADS = 16  # of one of them, whose pods are named
+_WITHIN_S = 20.0  # for those that are asked at once
+_WIDTH = 120  # of the lists of pods
+
+Row = tuple[str, str, str]  # the longest duration, the mechanism, the targets
+
+
+@dataclass(slots=True)
+class _Plan:
+    """The faults of one store or website, or of the scenarios about the whole profile."""
+
+    world: World
+    promises: dict[tuple[str, tuple[Hit, ...]], set[str]] = field(default_factory=dict)  # by sentence and its hits
+    undescribed: dict[str, set[str]] = field(default_factory=dict)  # sentence -> promises
+
+
+def with_faults(
+    checked: Checked, platform: ClusterProvider, observer: Observer | str, *, full: bool = False
+) -> Checked:
+    """With the lines that list each fault. It only reads, and runs none of the workspace's Python."""
+    profile, cluster = checked.profile, checked.snapshot
+    if profile is None or cluster is None or not checked.breaking:
+        return checked
+    by_entry: dict[str, list[tuple[Subject, Any]]] = {}
+    for subject, scenario in checked.breaking:
+        by_entry.setdefault(subject.entry, []).append((subject, scenario))
+    entries = sorted(by_entry, key=bool)  # a team's own scenarios are never among those that are left out
+    listed, rest = (entries, []) if full else (entries[:_SUBJECTS], entries[_SUBJECTS:])
+    observing = (lambda: observer) if isinstance(observer, Observer) else _absent
+    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(observing), Lazy(_absent))
+    with vocabulary.only(scope_of(profile)):
+        plans = {entry: _plan(suite, entry, by_entry[entry]) for entry in listed}
+    lines = ["Faults, with longest duration, mechanism and targets (a run refuses any that reaches further):"]
+    for first in range(0, len(listed), _SUBJECTS):
+        some = listed[first : first + _SUBJECTS]
+        asked = {one: partial(_lines, plans[one], checked.primaries, full=full) for one in some}
+        for entry, told in at_once(asked, _WITHIN_S).items():
+            if isinstance(told, ApiError):
+                lines.append(f"  {entry or profile.title}: its faults could not be listed ({told})")
+            else:
+                lines += told
+    if rest:
+        lines.append(f"  Those of {len(rest)} more stores and websites: `holdfast profile check --full` lists them.")
+    return replace(checked, faults=lines)
+
+
+def scope_of(profile: Profile) -> vocabulary.Scope:
+    """The words and steps that a run of this profile knows, without those of the workspace."""
+    return vocabulary.Scope([profile], systems_in(profile.promises), (DATABASE, CACHE), profile.promises)
+
+
+def _absent() -> NoReturn:
+    raise Unknown("a list of faults installs nothing and breaks nothing")
+
+
+def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]]) -> _Plan:
+    world = World(suite, "check", entry)
+    system = world.installation = installation_for(world)
+    plan, find = _Plan(world), cache(_match)
+    for subject, scenario in scenarios:
+        system.stores_meant, world.things = {}, Things()  # what the steps of the last scenario have named
+        tags = set(map(str, scenario.effective_tags))
+        promises, harmless = set(promise_ids(tags)), True
+        when = " (only with --tags @nightly)" if "nightly" in tags else ""
+        for step in (one for one in scenario.all_steps if one.step_type != "then"):
+            sentence = worded_for(subject, suite.profile, step.name)
+            match = find(step.step_type, sentence)
+            if match and not is_disruptive(match.func):
+                continue
+            harmless = False
+            try:
+                hits = sentences.hits_of(match, world)
+            except Unknown:  # the run refuses the step, or injects nothing for it
+                continue
+            if hits is None:
+                plan.undescribed.setdefault(sentence + when, set()).update(promises)
+            elif hits:
+                plan.promises.setdefault((sentence + when, tuple(hits)), set()).update(promises)
+        if harmless:  # its tag says otherwise
+            plan.undescribed.setdefault(f"Scenario: {scenario.name}{when}", set()).update(promises)
+    return plan
+
+
+def _match(kind: str, sentence: str) -> Any:
+    """Of a shipped step or one of a system; None for a workspace's own."""
+    steps = (SimpleNamespace(step_type=kind, name=one) for one in (sentence, *respelt(sentence)))
+    return next(filter(None, map(registry.find_match, steps)), None)
+
+
+def _lines(plan: _Plan, primaries: Mapping[str, str], *, full: bool) -> list[str]:
+    system, platform = plan.world.installation, plan.world.suite.platform
+    if system.subject in primaries:  # its scenarios call it by its noun
+        primaries = dict.fromkeys(system.profile.stores, primaries[system.subject])
+    targets = Targets(system, primaries, full=full)
+    places = Places(plan.world, targets)
+    rows_of = partial(_rows, targets, places, Mechanisms(system))
+    rows = {key: [row for hit in key[1] for row in rows_of(hit)] for key in plan.promises}
+    first, second = (max((len(row[n]) for some in rows.values() for row in some), default=0) for n in range(2))
+    lines = [f"  {system.subject or system.profile.title}, in the namespace {system.namespace}"]
+    for line in _pods(plan, targets, places):
+        lines += textwrap.wrap(line, _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 8, break_on_hyphens=False)
+    for key, promises in plan.promises.items():
+        lines.append(f"    {_titled(key[0], promises)}")
+        lines += [f"        {long:<{first}}  {how:<{second}}  {whom}" for long, how, whom in rows[key]]
+    if plan.undescribed:
+        nodes = "" if system.profile.lacks.destructive or not platform.node_faults else ", any node"
+        lines.append(f"    Not described; the guards allow any pod of the profile{nodes}, for up to {LONGEST_S:g} s:")
+        lines += [f"        {_titled(*one)}" for one in plan.undescribed.items()]
+    return lines
+
+
+def _pods(plan: _Plan, targets: Targets, places: Places) -> list[str]:
+    """Those of each workload, node and zone that may be hit."""
+    hits = [hit for _, some in plan.promises for hit in some]
+    named = [name for hit in hits if hit.whom not in (*PLACES, Whom.CALLS) for name in hit.entries]
+    names = list(dict.fromkeys([*named, *(plan.world.installation.profile.entries if plan.undescribed else ())]))
+    listed = names if targets.full else names[:_WORKLOADS]
+    rest = [f"pods of {len(names) - len(listed)} more workloads (--full names them)"] if listed != names else []
+    return [*map(targets.with_nodes, listed), *rest, *places.with_pods(hits)]
+
+
+def _titled(sentence: str, promises: set[str]) -> str:
+    return f"{' '.join(sorted(promises))}: {sentence}" if promises else sentence
+
+
+def _rows(targets: Targets, places: Places, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
+    long, only = f"{hit.seconds:g} s" if hit.seconds else "once", f"only if {hit.only}: " if hit.only else ""
+    if hit.whom in PLACES:
+        yield long, mechanisms.of(hit, ""), places.of(hit)
+    elif hit.whom is Whom.CALLS:
+        yield long, mechanisms.of(hit, ""), f"calls to the {''.join(hit.entries) or 'website'}"
+    else:
+        for name in hit.entries[:1] if hit.means is Means.SWITCHOVER else hit.entries:
+            yield long, mechanisms.of(hit, name), only + targets.among(hit, name)

@@ -1,0 +1,133 @@
+"""By which mechanism a fault would be injected with this profile, account and image. It only reads."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import cached_property
+
+from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.waiting import Unknown
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import running_containers
+from holdfast.faults.crashes.ephemeral import right_for
+from holdfast.faults.drain import why_no_drain
+from holdfast.faults.node_agent.fault import why_no_agent
+from holdfast.faults.processes import Place, out_of_reach
+from holdfast.faults.scripts import Processes
+from holdfast.kube import ApiError
+from holdfast.kube.rbac import lacking
+from holdfast.observer.observer import ObserverError
+from holdfast.profiles import model
+from holdfast.profiles.stores import Server
+from holdfast.scenario.hits import Hit, Means
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod, Workload
+
+_EXEC, _EPHEMERAL = "exec", "ephemeral container"
+_ALWAYS: Mapping[Means, str] = {
+    Means.DELETE: "API (graceful delete)",
+    Means.EVICT: "API (eviction)",
+    Means.FREEZE_MANAGER: "exec (SIGSTOP, failover manager)",
+    Means.WRITE: "exec (rows in holdfast's table)",
+    Means.SCALE_DOWN: "API (scale down)",
+    Means.RESIZE: "API (replicas)",
+    Means.RELEASE: "API (rollout)",
+    Means.POWER: "platform (power off)",
+    Means.CUT_NODE: "platform (network cut)",
+    Means.PROXY: "fault proxy",
+    Means.LOAD: "load generator (Job)",
+}
+_NO_AGENT = "skipped: no node agent"
+_BY_AGENT: Mapping[Means, tuple[str, str]] = {  # with the node agent, and without
+    Means.DROP: ("node agent (nftables)", _NO_AGENT),
+    Means.DELAY: ("node agent (netem)", _NO_AGENT),
+    Means.PARTITION: ("node agent (nftables)", "API (NetworkPolicy), exec in the database"),
+    Means.FILL: ("node agent (fills the volume)", "exec (fills the volume)"),
+}
+_OF_KINDS = {
+    "containers-frozen": "node agent (ptrace)",
+    "processes-frozen": "exec (SIGSTOP)",
+    "clients-held": "store command (CLIENT PAUSE)",
+    "instances-stopped": "API (scale down by one)",
+}
+_UNTRIED: Mapping[Means, str] = {  # while there is no ready pod to ask
+    Means.CRASH: f"{_EXEC} or {_EPHEMERAL} (SIGKILL)",
+    Means.KILL: f"{_EXEC} or {_EPHEMERAL} (SIGKILL), API (delete)",
+    Means.FREEZE: "exec (SIGSTOP), or node agent if allowed",
+    Means.STOP_ONE: "API (scale down by one) or exec (SIGSTOP)",
+}
+
+
+class Mechanisms:
+    """Asks one ready pod of each workload, and each question once."""
+
+    def __init__(self, system: Installation) -> None:
+        self._system = system
+        self._known: dict[tuple[Means, str], str] = {}
+
+    def of(self, hit: Hit, name: str) -> str:
+        """For one of the hit's workloads."""
+        if hit.means in _ALWAYS:
+            return _ALWAYS[hit.means]
+        if hit.means in _BY_AGENT:
+            return _BY_AGENT[hit.means][0 if self._has_agent else 1]
+        if hit.means is Means.DRAIN:
+            refused = why_no_drain(self._system.cluster, self._system.profile)
+            return "skipped: no drain is allowed" if refused else "API (cordon, eviction)"
+        if hit.means is Means.SWITCHOVER:
+            return _switchover(self._system.profile.entry(name))
+        if (hit.means, name) not in self._known:
+            self._known[hit.means, name] = self._ask(hit.means, name)
+        return self._known[hit.means, name]
+
+    def _ask(self, means: Means, name: str) -> str:
+        questions: Mapping[Means, Callable[[Workload, Pod], str]] = {
+            Means.CRASH: self._crash,
+            Means.KILL: self._kill,
+            # A workload chooses its fault, which does nothing until it is injected.
+            Means.FREEZE: lambda workload, pod: _of_fault(workload.frozen([pod], 1.0)),
+            Means.STOP_ONE: lambda workload, _: _of_fault(workload.one_stopped(1.0)[0]),
+        }
+        try:
+            workload = self._system.the(Workload, name)
+            pods = workload.ready_pods()
+            return questions[means](workload, pods[0]) if pods else _UNTRIED[means]
+        except Skipped as why:
+            return f"skipped: {why}"
+        except (ApiError, ObserverError, Refusal, Unknown):
+            return _UNTRIED[means]
+
+    def _crash(self, workload: Workload, pod: Pod) -> str:
+        return f"{self._sigkill(workload.place(pod), workload.processes)} (SIGKILL)"
+
+    def _kill(self, workload: Workload, pod: Pod) -> str:
+        containers = running_containers(self._system.cluster.get("pods", pod.name, self._system.namespace))
+        places = [Place(self._system.namespace, pod.name, one) for one in containers or [workload.entry.container]]
+        ways = {self._sigkill(place, [Processes.CONTAINER]) for place in places}
+        return f"{' and '.join(sorted(ways, reverse=True))} (SIGKILL), API (delete)"
+
+    def _sigkill(self, place: Place, which: Sequence[Processes]) -> str:
+        if not out_of_reach(self._system.cluster, place, which):
+            return _EXEC
+        if not self._may_attach:
+            raise Skipped(f"this account may add no {_EPHEMERAL}")
+        return _EPHEMERAL
+
+    @cached_property
+    def _has_agent(self) -> bool:
+        return not why_no_agent(self._system.cluster, self._system.profile)
+
+    @cached_property
+    def _may_attach(self) -> bool:
+        return not lacking(self._system.cluster, [right_for(self._system.namespace)])
+
+
+def _of_fault(fault: Fault) -> str:
+    return _OF_KINDS.get(fault.kind, fault.kind)
+
+
+def _switchover(entry: model.Workload) -> str:
+    if entry.operated:
+        return "API (switchover by the operator)"
+    managed = isinstance(entry, Server) and entry.manager_port
+    return "exec (switchover by the manager)" if managed else "store command (switchover)"

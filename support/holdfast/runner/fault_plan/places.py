@@ -1,0 +1,112 @@
+"""The nodes and zones that a hit may take, and the pods that it takes with them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import Unknown
+from holdfast.checks import places
+from holdfast.faults.drain import to_evict
+from holdfast.kube import ApiError, Json
+from holdfast.kube.workloads import is_finished
+from holdfast.observer.observer import ObserverError
+from holdfast.runner.fault_plan.targets import Targets, otherwise
+from holdfast.scenario import disturbances
+from holdfast.scenario.hits import PLACES, Hit, Means, Whom
+from holdfast.scenario.world import World
+
+_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+_BY_PLATFORM = (Means.POWER, Means.CUT_NODE)  # these take a node with all its pods
+_MOST = 8  # places whose pods are named, unless all are asked for
+_ALL, _OWN, _EVICTABLE = "all pods", "the profile's pods", "any team's evictable pods"
+
+
+class Places:
+    """For one subject."""
+
+    def __init__(self, world: World, targets: Targets) -> None:
+        self._world, self._system, self._targets = world, world.installation, targets
+
+    def of(self, hit: Hit) -> str:
+        """The place that would be chosen now, and the others that may be."""
+        names, some = list(self._candidates(hit)), self._targets.some
+        if hit.whom is Whom.ALL_NODES:
+            return f"all pods on all nodes, the control plane too: {some(names)}"
+        which = {
+            Whom.NODE: "one node",
+            Whom.NODE_OF_PRIMARY: "the node of the primary",
+            Whom.NODE_OF_WEBSITE: "a node of the website",
+            Whom.ZONE_OF_WEBSITE: "a zone of the website",
+        }[hit.whom]
+        whom = f"{self._share(hit)} {'in' if hit.whom is Whom.ZONE_OF_WEBSITE else 'on'} {which}"
+        if (now := self._chosen(hit)) in names:
+            return f"{whom}, now {now}{otherwise(some([one for one in names if one != now]))}"
+        return f"{whom}: {some(names, ' or ') or 'there is none'}"
+
+    def with_pods(self, hits: Sequence[Hit]) -> list[str]:
+        """A line for each place that one of these hits may take, with the pods that it would take there."""
+        found: dict[str, dict[str, Sequence[str]]] = {}
+        for hit in (one for one in hits if one.whom in PLACES):
+            for place, nodes in self._candidates(hit).items():
+                where = f"in the zone {place} ({self._targets.some(nodes)})" if nodes != [place] else f"on {place}"
+                found.setdefault(self._share(hit), {})[where] = nodes
+        lines = []
+        for share, there in found.items():
+            listed = sorted(there)[: None if self._targets.full else _MOST]
+            lines += [f"{share} {where}: {self._pods(share, there[where])}" for where in listed]
+            if len(listed) < len(there):
+                lines.append(f"{share} in {len(there) - len(listed)} more places (--full names them)")
+        return lines
+
+    def _share(self, hit: Hit) -> str:
+        if hit.means in _BY_PLATFORM:
+            return _ALL
+        return _EVICTABLE if hit.means is Means.DRAIN and self._system.profile.allow.drain else _OWN
+
+    def _candidates(self, hit: Hit) -> Mapping[str, list[str]]:
+        """Place -> its nodes. A pod that is replaced may come to another one."""
+        carrying = {pod.node for name in hit.entries for pod in self._targets.pods(name)}
+        if hit.whom is Whom.ZONE_OF_WEBSITE:
+            zones = places.zones_of(list(self._nodes.values()))
+            return {zone: nodes for zone, nodes in sorted(zones.items()) if carrying & {*nodes} or not carrying}
+        names = list(self._nodes)
+        if hit.means in _BY_PLATFORM and hit.whom is not Whom.ALL_NODES:
+            names = [name for name in names if _CONTROL_PLANE not in self._nodes[name]["metadata"].get("labels", {})]
+        anywhere = hit.whom in (Whom.NODE, Whom.ALL_NODES) or not carrying
+        return {name: [name] for name in names if anywhere or name in carrying}
+
+    def _chosen(self, hit: Hit) -> str:
+        """Empty when only the run can tell, or a store cannot be asked for its primary."""
+        if hit.whom is Whom.NODE_OF_PRIMARY:
+            primary = self._targets.primary(hit.entries[0])
+            return primary.node if primary else ""
+        try:
+            return "" if hit.whom is Whom.NODE else places.choose(self._system, self._candidates(hit))[0]
+        except (ApiError, ObserverError, Refusal, Unknown):
+            return ""
+
+    def _pods(self, share: str, nodes: Sequence[str]) -> str:
+        """The profile's pods first, then the others with their namespaces."""
+        home, own = self._system.namespace, [pod.name for pod in disturbances.system_on(self._world, nodes)]
+        try:
+            found = [one["metadata"] for node in nodes for one in self._taken(share, node, own)]
+        except ApiError:
+            return f"{self._targets.many(own) or 'none of the profile'}; this account may not list the others"
+        named = {(one.get("namespace", home), one["name"]) for one in found}
+        mine = own if share != _EVICTABLE else [name for name in own if (home, name) in named]
+        others = sorted("/".join(pod) for pod in named - {(home, name) for name in own})
+        return self._targets.many([*mine, *others]) or "none"
+
+    def _taken(self, share: str, node: str, own: Sequence[str]) -> list[Json]:
+        cluster = self._system.cluster
+        if share == _EVICTABLE:
+            return to_evict(cluster, node, self._system.namespace, own, everybody=True)
+        there = cluster.list("pods", fields=f"spec.nodeName={node}") if share == _ALL else []
+        return [one for one in there if not is_finished(one)]
+
+    @cached_property
+    def _nodes(self) -> Mapping[str, Json]:
+        found = {body["metadata"]["name"]: body for body in self._system.cluster.list("nodes")}
+        return {name: found[name] for name in sorted(found)}

@@ -1,0 +1,78 @@
+"""The pods that a hit would take now, by name."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from holdfast.scenario.hits import Hit, Means, Whom
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod
+
+_FEW, _MANY = 4, 24  # names in the line of a fault, and in the lists above the faults
+
+
+class Targets:
+    """For one subject. `primaries`: the pod that leads, by the name that the subject has for the store."""
+
+    def __init__(self, system: Installation, primaries: Mapping[str, str], *, full: bool) -> None:
+        self._system, self._primaries, self.full = system, primaries, full
+
+    def some(self, names: Sequence[str], joint: str = ", ") -> str:
+        """The first few, and how many more there are."""
+        if self.full or len(names) <= _FEW + 1:
+            return joint.join(names)
+        return f"{joint.join(names[:_FEW])} and {len(names) - _FEW} more"
+
+    def many(self, names: Sequence[str]) -> str:
+        """The same, with more of them."""
+        if self.full or len(names) <= _MANY + 1:
+            return ", ".join(names)
+        return f"{', '.join(names[:_MANY])} and {len(names) - _MANY} more (--full names them)"
+
+    def pods(self, name: str) -> list[Pod]:
+        """Those of a workload that are not terminating, by name."""
+        return sorted((pod for pod in self._system.parts.pods(name) if not pod.leaving), key=lambda pod: pod.name)
+
+    def primary(self, name: str) -> Pod | None:
+        """None when the store was not asked."""
+        return next((pod for pod in self.pods(name) if pod.name == self._primaries.get(name)), None)
+
+    def with_nodes(self, name: str) -> str:
+        """A line with the pods of a workload."""
+        return f"pods of {self._title(name)}: {self.many([*map(_placed, self.pods(name))]) or 'none at present'}"
+
+    def among(self, hit: Hit, name: str) -> str:
+        """The pods of one of the hit's workloads."""
+        pods, title, primary = self.pods(name), self._title(name), self.primary(name)
+        others = self.some([pod.name for pod in pods if pod != primary])
+        every = f"{title}: {self.some([pod.name for pod in pods])}" if pods else title
+        if hit.means in (Means.RELEASE, Means.RESIZE):
+            return f"{self._system.profile.entry(name).kind} {every}"
+        if len(pods) == 1 and hit.whom not in (Whom.REPLICA, Whom.REPLICAS):
+            return f"the only pod of {title}, {_placed(pods[0])}"
+        replicas = f"{title}, now {others}" if primary and others else every
+        leading = f", now {_placed(primary)}{otherwise(others)}" if primary else f" of {every}"
+        return {
+            Whom.ONE: f"one pod of {every}",
+            Whom.TWO: f"two pods of {every}",
+            Whom.IN_TURN: f"one at a time, the pods of {every}",
+            Whom.ALL: f"all pods of {every}",
+            Whom.PRIMARY: f"the primary{leading}",
+            Whom.SUCCESSOR: f"the replica that has taken over, of {replicas}",
+            Whom.FORMER: f"the former primary of {every}",
+            Whom.REPLICA: f"one replica of {replicas}",
+            Whom.REPLICAS: f"all replicas of {replicas}",
+        }[hit.whom]
+
+    def _title(self, name: str) -> str:
+        """A workload as kubectl calls it."""
+        return " + ".join(self._system.profile.entry(name).names)
+
+
+def otherwise(names: str) -> str:
+    """What follows the target that would be chosen now."""
+    return f"; else {'one of ' if ', ' in names else ''}{names}" if names else ""
+
+
+def _placed(pod: Pod) -> str:
+    return f"{pod.name} on {pod.node or 'no node yet'}"

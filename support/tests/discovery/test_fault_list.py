@@ -1,0 +1,194 @@
+"""`holdfast profile check` lists each fault with its targets, mechanism and longest duration."""
+
+from __future__ import annotations
+
+import copy
+import re
+from dataclasses import replace
+from typing import Any
+from unittest import mock
+
+import pytest
+from behave.parser import parse_feature
+
+from holdfast.base.paths import workspace_dir
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.faults import scripts
+from holdfast.kube import Cluster
+from holdfast.kube.execution import ExecResult
+from holdfast.kube.workloads import ZONE
+from holdfast.profiles import Profile
+from holdfast.runner import profile_check, subjects
+from holdfast.runner.fault_plan.listing import with_faults
+from support.tests.discovery import arrangements as made
+from support.tests.discovery.arrangements import NS
+from support.tests.discovery.test_check import DATABASE, databases
+from support.tests.fakes.api_fake import FakeApi
+
+ORDERS = {"promises": ["postgres"], "postgres": {"orders": DATABASE}}
+CRASH, PRIMARY = "the leading database crashes", {"orders": "orders-db-1"}
+OWN = """
+Feature: Prices
+  @disruptive
+  Scenario: Shipped words, as people type them
+    When every instance of the site is stopped for 20s.
+  @disruptive
+  Scenario: A step in Python
+    When the price list is torn up
+    Then the page is served
+  @disruptive
+  Scenario: Only its tag tells
+    Then the page is served
+  Scenario: Harmless
+    When the price list is read
+"""
+
+
+def answer(monkeypatch: pytest.MonkeyPatch, code: int) -> list[str]:
+    """Every command in a container ends with this code; gives the pods that were asked."""
+    asked: list[str] = []
+
+    def execute(_: Cluster, __: str, pod: str, *___: object, **____: object) -> ExecResult:
+        asked.append(pod)
+        return ExecResult(code=code, stdout="", stderr="")
+
+    monkeypatch.setattr(Cluster, "exec", execute)
+    return asked
+
+
+@pytest.fixture(autouse=True)
+def _with_a_shell(monkeypatch: pytest.MonkeyPatch) -> None:
+    answer(monkeypatch, 0)
+
+
+def listed(api: FakeApi, body: dict[str, Any], *, powered: bool = False, full: bool = False, **known: Any) -> list[str]:
+    api.put("namespaces", NS, metadata={"labels": {"holdfast.dev/faults": "allowed"}})
+    for number in range(3):
+        labels = {} if number else {"node-role.kubernetes.io/control-plane": ""}
+        labels[ZONE] = "aab"[number]
+        api.put("nodes", f"machine-{number}", metadata={"labels": labels}, spec={}, status=made.RUNNING)
+    platform: Any = mock.Mock() if powered else ExistingProvider([], "")
+    profile = Profile.model_validate({"cluster": {"namespace": NS}, **body})
+    checked = replace(profile_check.check(api.cluster(), platform, "mine.yaml", profile), **known)
+    found = with_faults(checked, platform, "no observer", full=full)
+    assert api.mutating == []
+    assert set(found.faults) <= set(found.lines())
+    return [line.strip() for line in found.faults]
+
+
+def row(lines: list[str], sentence: str) -> list[str]:
+    """Duration, mechanism and targets of the first line below a sentence, which is listed once."""
+    (place,) = [number for number, line in enumerate(lines) if line.rpartition(": ")[2] == sentence]
+    return re.split(r"\s{2,}", lines[place + 1])
+
+
+def test_a_fault_has_its_promises_duration_mechanism_and_pods() -> None:
+    lines = listed(databases(), ORDERS, primaries=PRIMARY)
+    assert "pods of orders-db: orders-db-0 on machine-0, orders-db-1 on machine-1, orders-db-2 on machine-2" in lines
+    assert f"PG-102 PG-104: {CRASH}" in lines
+    primary = "the primary, now orders-db-1 on machine-1; else one of orders-db-0, orders-db-2"
+    assert row(lines, CRASH) == ["once", "exec (SIGKILL)", primary]
+    replica = row(lines, "the first copy of the database freezes for up to 40 seconds")
+    assert replica == ["40 s", "exec (SIGSTOP)", "one replica of orders-db, now orders-db-0, orders-db-2"]
+    assert not any("Not described" in line or "loses its power" in line for line in lines)
+
+
+def test_a_primary_that_nobody_was_asked_for_is_not_guessed() -> None:
+    assert (
+        row(listed(databases(), ORDERS), CRASH)[2] == "the primary of orders-db: orders-db-0, orders-db-1, orders-db-2"
+    )
+
+
+def test_the_mechanism_is_that_of_the_image_and_the_account(monkeypatch: pytest.MonkeyPatch) -> None:
+    answer(monkeypatch, scripts.PROCESS_1)
+    api = databases()
+    assert row(listed(api, ORDERS), CRASH)[1] == "ephemeral container (SIGKILL)"
+    api.forbidden.add(("patch", "pods/ephemeralcontainers"))
+    assert row(listed(api, ORDERS), CRASH)[1] == "skipped: this account may add no ephemeral container"
+
+
+def test_nodes_are_listed_with_their_pods_and_the_switchover_before_is_a_fault_too() -> None:
+    api = databases()
+    api.put("pods", "ledger", metadata={"namespace": "billing"}, spec={"nodeName": "machine-1"}, status=made.RUNNING)
+    lines = listed(api, ORDERS, powered=True, primaries=PRIMARY)
+    power = row(lines, "the machine of the leading database loses its power")
+    assert power == [
+        "300 s",
+        "platform (power off)",
+        "all pods on the node of the primary, now machine-1; else machine-2",
+    ]
+    assert "all pods on machine-1: orders-db-1, billing/ledger" in lines
+    assert not any(line.startswith("all pods on machine-0") for line in lines)  # the control plane
+    moved = row(lines, "one machine that may be switched off carries the leading database")
+    assert moved[1] == "exec (switchover by the manager)"
+    assert moved[2].startswith("only if it is on a control plane node: the primary")
+
+
+@pytest.mark.parametrize(
+    ("allow", "line"),
+    [
+        ({}, "the profile's pods on machine-1: orders-db-1"),
+        ({"drain": "a test cluster"}, "any team's evictable pods on machine-1: orders-db-1, billing/ledger"),
+    ],
+)
+def test_a_drain_names_the_pods_that_it_would_evict(allow: dict[str, str], line: str) -> None:
+    api = databases()
+    for name, owner in (("ledger", "ReplicaSet"), ("logs", "DaemonSet")):
+        metadata = {"namespace": "billing", "ownerReferences": [{"kind": owner, "controller": True}]}
+        api.put("pods", name, metadata=metadata, spec={"nodeName": "machine-1"}, status=made.RUNNING)
+    api.put("pods", "orders-db-1", **copy.deepcopy(api.get("pods", "orders-db-1", NS)))["metadata"]["namespace"] = NS
+    lines = listed(api, ORDERS | {"allow": allow}, primaries=PRIMARY)
+    assert line in lines
+    drain = row(lines, "the machine of the leading database is emptied for maintenance")
+    assert drain[:2] == ["480 s", "API (cordon, eviction)"]
+    assert drain[2].endswith("on the node of the primary, now machine-1; else one of machine-0, machine-2")
+
+
+def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) -> None:
+    answer(monkeypatch, scripts.PROCESS_1)
+    api = made.website()
+    made.run(api, "Deployment", "mailer", {}, 1)
+    workloads = {"site": {"deployment": "site", "replicas": 2}, "mailer": {"deployment": "mailer"}}
+    web = {"notes": {"url": "http://site", "workloads": ["site"]}}
+    lines = listed(api, {"promises": ["web"], "workloads": workloads, "web": web, "allow": {"node_agent": "tests"}})
+    assert row(lines, "an instance of the website hangs") == [
+        "150 s",
+        "node agent (ptrace)",
+        "one pod of site: site-0, site-1",
+    ]
+    node = "the profile's pods on a node of the website, now machine-0; else machine-1"
+    assert row(lines, "this machine loses its power") == ["400 s", "node agent (nftables)", node]
+    zone = row(lines, "a zone with an instance of the website is cut off from the network for up to 3 minutes")
+    assert zone == ["180 s", "node agent (nftables)", "the profile's pods in a zone of the website, now a"]
+    assert "the profile's pods in the zone a (machine-0, machine-1): mailer-0, site-0, site-1" in lines
+    assert not any("one machine that may be switched off" in line for line in lines)  # no pod is moved for it
+
+
+def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    file = workspace_dir() / "features" / "prices" / "prices.feature"
+    monkeypatch.setattr(profile_check, "features_of", lambda: [(file, parse_feature(OWN, filename=str(file)))])
+    monkeypatch.setattr(subjects, "is_own", lambda _: True)
+    lines = listed(made.website(), {"promises": [], "workloads": {"site": {"deployment": "site", "replicas": 2}}})
+    stopped = row(lines, "every instance of the site is stopped for 20s.")
+    assert stopped == ["20 s", "API (scale down)", "all pods of site: site-0, site-1"]
+    assert lines[-3:] == [
+        "Not described; the guards allow any pod of the profile, for up to 600 s:",
+        "the price list is torn up",
+        "Scenario: Only its tag tells",
+    ]
+
+
+def test_a_large_profile_is_listed_in_part_and_says_so(monkeypatch: pytest.MonkeyPatch) -> None:
+    api, asked = FakeApi(), answer(monkeypatch, 0)
+    for number in range(12):
+        made.run(api, "StatefulSet", f"cache{number}", {}, 30)
+    caches = {f"cache{number}": {"statefulset": f"cache{number}", "replicas": 30} for number in range(12)}
+    body = {"promises": ["redis"], "redis": caches}
+    short = listed(api, body)
+    assert short[-1] == "Those of 4 more stores and websites: `holdfast profile check --full` lists them."
+    assert "cache0-0 on machine-0" in short[2]
+    assert "and 6 more (--full names them)" in " ".join(short)
+    assert len(set(asked)) == 8  # one pod of each
+    whole = listed(api, body, full=True)
+    assert "cache11-9 on machine-9" in " ".join(whole)
+    assert not any("--full" in line for line in whole)

@@ -1,0 +1,216 @@
+"""Every shipped fault is announced, and a fault that reaches further than its step's announcement is refused."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from types import SimpleNamespace
+from typing import Any
+from unittest import mock
+
+import pytest
+from behave.step_registry import registry
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.feature_files import features_of
+from holdfast.base.limits import Limits
+from holdfast.base.paths import shipped_dir
+from holdfast.base.settings import settings_from
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.drain import NodeDrained
+from holdfast.faults.node_agent.effects import PodsCutOff
+from holdfast.faults.nodes import ClusterPowerOff, NodePowerOff
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.releases import Released
+from holdfast.kube.workloads import ZONE
+from holdfast.profiles import Profile, load_profile
+from holdfast.profiles.systems import SYSTEMS
+from holdfast.runner import hooks, vocabulary
+from holdfast.runner.fault_plan import sentences
+from holdfast.runner.fault_plan.listing import scope_of
+from holdfast.runner.grammar import is_disruptive
+from holdfast.runner.installations import installation_for
+from holdfast.runner.subjects import Subject, worded_for
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.suite import Suite
+from holdfast.scenario.world import World
+from support.tests.discovery import arrangements as made
+from support.tests.discovery.arrangements import NS
+from support.tests.discovery.test_check import DATABASE, databases
+from support.tests.fakes.api_fake import FakeApi
+
+FOLDERS = ["postgres", "redis", "web", "database"]
+PROFILE = Profile.model_validate(
+    {
+        "promises": FOLDERS,
+        "cluster": {"namespace": NS},
+        "workloads": {"site": {"deployment": "site", "replicas": 2}, "mailer": {"deployment": "mailer"}},
+        "web": {"notes": {"url": "http://site", "workloads": ["site"], "uses": ["orders"]}},
+        "postgres": {"orders": DATABASE},
+        "redis": {"sessions": {"statefulset": "sessions", "replicas": 3, "sentinel": {"statefulset": "watchers"}}},
+    }
+)
+SUBJECTS = {"postgres": "orders", "database": "orders", "redis": "sessions", "web": "notes"}
+POWER: Any = mock.Mock()
+
+
+def world_of(api: FakeApi, profile: Profile, subject: str, *, powered: bool = True) -> World:
+    unused: Any = None
+    platform: Any = mock.Mock() if powered else ExistingProvider([], "")
+    suite = Suite(settings_from(), profile, api.cluster(), platform, Limits(), unused, unused)
+    world = World(suite, "test", subject, tags=frozenset({"disruptive"}))
+    world.installation = installation_for(world)
+    return world
+
+
+def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tuple[str, sentences.Hits]]:
+    """Each with its hits. Raises Unknown for one of which every fault would be refused."""
+    with vocabulary.only(scope_of(profile)):
+        world = world_of(FakeApi(), profile, subject)
+        for _, feature in features_of(shipped_dir() / "features" / folder):
+            for step in (step for one in feature.walk_scenarios() for step in one.all_steps):
+                name = worded_for(Subject(store="orders" if subject else ""), profile, step.name)
+                match = registry.find_match(SimpleNamespace(step_type=step.step_type, name=name))
+                assert match, f"{step.location}: no such step"
+                if is_disruptive(match.func):
+                    yield name, sentences.hits_of(match, world)
+
+
+@pytest.mark.parametrize("folder", FOLDERS)
+def test_every_disruptive_step_of_the_general_features_is_described(folder: str) -> None:
+    found = dict(disruptive_steps(folder, PROFILE, SUBJECTS[folder]))
+    assert [name for name, hits in found.items() if hits is None] == [], "describe them in runner/fault_plan/"
+    assert {name for name, hits in found.items() if not hits} <= {"this machine gets its power back"}
+    assert found
+
+
+@pytest.mark.parametrize("name", SYSTEMS)
+def test_no_fault_of_an_example_system_is_announced_as_none(name: str) -> None:
+    found = dict(disruptive_steps(name, load_profile(name), ""))
+    mending = {"the release is withdrawn", "this machine gets its power back"}
+    assert {sentence for sentence, hits in found.items() if hits == []} <= mending
+    assert any(found.values())
+
+
+def place(pod: str) -> Place:
+    return Place(NS, pod, "server")
+
+
+def attempt(
+    subject: str, sentence: str, fault: Fault, *, kind: str = "when", after: bool = False, powered: bool = True
+) -> str:
+    """Why the fault is refused in this step; empty when it is passed on to the guards."""
+    api = databases()
+    for name in ("site", "mailer"):
+        made.run(api, "Deployment", name, {}, 2)
+    for number, zone in enumerate("aab"):
+        api.put("nodes", f"machine-{number}", metadata={"labels": {ZONE: zone}})
+    with vocabulary.only(scope_of(PROFILE)):
+        world, runner = (
+            world_of(api, PROFILE, subject, powered=powered),
+            mock.Mock(**{"inject.return_value.proof": "seen"}),
+        )
+        context, step = mock.MagicMock(world=world), SimpleNamespace(step_type=kind, name=sentence)
+        context.__contains__.return_value = True
+        hooks.before_step(context, step)
+        if after:
+            with mock.patch.multiple(hooks, needs=mock.DEFAULT, rerun=mock.DEFAULT, shared_faults=mock.DEFAULT):
+                hooks.after_step(context, step)
+    injector = Injector(world, runner, mock.Mock(explained=set()), {}, mock.Mock())
+    refusal = None
+    try:
+        injector.inject(fault, [], [])
+    except Refusal as error:
+        refusal = error
+    assert runner.inject.called is injector.struck is bool(api.mutating) is (refusal is None)
+    assert refusal is None or refusal.exit_code == ExitCode.UNSAFE_TARGET
+    return str(refusal or "")
+
+
+FREEZES, KILLED = "the leading database freezes for 60 seconds", "an instance of the website is killed without warning"
+POWERLESS, RELEASE = "the machine of the leading database loses its power", "a new version is released"
+
+
+@pytest.mark.parametrize(
+    ("subject", "sentence", "fault"),
+    [
+        ("orders", FREEZES, ProcessesFrozen([place("orders-db-2")], [], 60)),
+        ("notes", KILLED, PodsKilled(NS, ["site-1"])),
+        ("notes", 'the database "orders" that it uses crashes', ProcessesKilled(place("orders-db-0"), [])),
+        ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "orders-db-1"])),
+        ("orders", POWERLESS, NodePowerOff(POWER, "machine-1", 300)),
+        ("notes", RELEASE, Released(NS, "site", {}, "the same version", 400)),
+        ("", "the price list is torn up", PodDeleted(NS, "mailer-0")),  # a team's own step
+    ],
+)
+def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault) -> None:
+    assert attempt(subject, sentence, fault) == ""
+
+
+@pytest.mark.parametrize(
+    ("subject", "sentence", "fault", "why"),
+    [
+        ("orders", FREEZES, ProcessesFrozen([place("site-0")], [], 60), "site-0 is no pod of database"),
+        ("orders", FREEZES, ProcessesFrozen([Place("other", "orders-db-0", "")], [], 60), "is no pod of"),
+        ("orders", FREEZES, ProcessesFrozen([place("orders-db-0")], [], 61), "it lasts 61 s, not 60 s"),
+        ("orders", FREEZES, ProcessesFrozen([place("orders-db-0"), place("orders-db-1")], [], 60), "2 pods, not 1"),
+        ("orders", FREEZES, PodsKilled(NS, ["orders-db-0"]), "another kind of fault"),
+        ("notes", KILLED, PodsKilled(NS, ["mailer-0"]), "mailer-0 is no pod of site"),
+        ("orders", POWERLESS, NodePowerOff(POWER, "machine-7", 300), "no pod of database is on machine-7"),
+        ("orders", POWERLESS, ClusterPowerOff(POWER, 120), "it hits every node"),
+        ("notes", RELEASE, Released(NS, "site", {}, "the same", 400, others=["mailer"]), "mailer is not of site"),
+    ],
+)
+def test_what_reaches_further_is_refused_before_anything_is_touched(
+    subject: str, sentence: str, fault: Fault, why: str
+) -> None:
+    told = attempt(subject, sentence, fault)
+    assert f'"{sentence}" would hit more than `holdfast profile check` lists' in told
+    assert why in told
+
+
+ZONE_LOST = "a zone with an instance of the website is cut off from the network for up to 60 seconds"
+DRAINED = "the machine of the leading database is emptied for maintenance"
+
+
+def cut_off(*pods: str) -> Fault:
+    return PodsCutOff(POWER, NS, pods, 60, "cut off", [])
+
+
+@pytest.mark.parametrize(
+    ("subject", "sentence", "fault", "why"),
+    [
+        ("orders", POWERLESS, cut_off("orders-db-1", "site-1"), ""),
+        ("orders", POWERLESS, cut_off("orders-db-1", "site-0"), "it hits 2 nodes, not 1"),
+        ("orders", POWERLESS, NodePowerOff(POWER, "machine-1", 300), "another kind of fault"),
+        ("notes", ZONE_LOST, cut_off("site-0", "orders-db-1"), ""),
+        ("notes", ZONE_LOST, cut_off("site-0", "orders-db-2"), "it hits 2 zones, not 1"),
+        ("notes", ZONE_LOST, cut_off("orders-db-2"), "no pod of site is on machine-2"),
+        ("notes", "the name service is silent for 60 seconds", cut_off("site-0", "site-1"), ""),
+        (
+            "notes",
+            'the database "orders" that it uses is silent for 60 seconds',
+            cut_off("orders-db-0"),
+            "no pod of site",
+        ),
+        ("orders", DRAINED, NodeDrained(POWER, "machine-1", NS, ["orders-db-1", "mailer-1"], 480), ""),
+        ("orders", DRAINED, NodeDrained(POWER, "machine-1", NS, ["orders-db-1"], 480, True), "pods of other teams"),
+    ],
+)
+def test_on_a_cluster_whose_nodes_are_not_ours(subject: str, sentence: str, fault: Fault, why: str) -> None:
+    told = attempt(subject, sentence, fault, powered=False)
+    assert (why in told, bool(told)) == (True, bool(why))
+
+
+@pytest.mark.parametrize(("more", "why"), [({"machine": "machine-1"}, "it hits a node"), ({}, "it names no pod")])
+def test_a_plugins_own_kind_of_fault_is_judged_by_its_reach(more: dict[str, str], why: str) -> None:
+    fault: Any = SimpleNamespace(kind="paused", target="it", namespace=NS, seconds=60, **more)
+    assert why in attempt("orders", FREEZES, fault)
+
+
+def test_a_shipped_step_that_is_not_disruptive_injects_nothing_and_its_limit_ends_with_it() -> None:
+    sentence, fault = "customers are looking at pages", PodDeleted(NS, "site-0")
+    assert "it lists no fault" in attempt("notes", sentence, fault, kind="given")
+    assert attempt("notes", sentence, fault, kind="given", after=True) == ""
