@@ -46,8 +46,15 @@ def choose(system: Installation, places: Mapping[str, Collection[str]]) -> tuple
 
     `places`: name -> nodes. Raises Unknown when the website runs in none.
     """
-    pods = {name: system.parts.ready_pods(name) for name in system.serving}
     primaries = {one.name: one.leading_pod().node for one in system.workloads if isinstance(one, Store)}
+    return choose_beside(system, places, primaries)
+
+
+def choose_beside(
+    system: Installation, places: Mapping[str, Collection[str]], primaries: Mapping[str, str]
+) -> tuple[str, list[str]]:
+    """The same without asking the stores. `primaries`: store -> the node of its primary."""
+    pods = {name: system.parts.ready_pods(name) for name in system.serving}
     counts = {
         place: sum(pod.node in nodes for some in pods.values() for pod in some) for place, nodes in places.items()
     }

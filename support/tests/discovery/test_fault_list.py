@@ -107,6 +107,12 @@ def test_the_mechanism_is_that_of_the_image_and_the_account(monkeypatch: pytest.
     assert row(listed(api, ORDERS), CRASH)[1] == "skipped: this account may add no ephemeral container"
 
 
+def test_no_command_is_run_where_the_profile_lacks_exec(monkeypatch: pytest.MonkeyPatch) -> None:
+    asked = answer(monkeypatch, 0)
+    lines = listed(databases(), ORDERS | {"lacks": {"exec": "not wanted here"}})
+    assert (row(lines, CRASH)[1], asked) == ("exec or ephemeral container (SIGKILL)", [])
+
+
 def test_nodes_are_listed_with_their_pods_and_the_switchover_before_is_a_fault_too() -> None:
     api = databases()
     api.put("pods", "ledger", metadata={"namespace": "billing"}, spec={"nodeName": "machine-1"}, status=made.RUNNING)

@@ -16,7 +16,7 @@ from holdfast.faults.processes import Place, out_of_reach
 from holdfast.faults.scripts import Processes
 from holdfast.kube import ApiError
 from holdfast.kube.rbac import lacking
-from holdfast.observer.observer import ObserverError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
 from holdfast.profiles.stores import Server
 from holdfast.scenario.hits import Hit, Means
@@ -50,7 +50,7 @@ _OF_KINDS = {
     "clients-held": "store command (CLIENT PAUSE)",
     "instances-stopped": "API (scale down by one)",
 }
-_UNTRIED: Mapping[Means, str] = {  # while there is no ready pod to ask
+_UNTRIED: Mapping[Means, str] = {  # where no pod can be asked
     Means.CRASH: f"{_EXEC} or {_EPHEMERAL} (SIGKILL)",
     Means.KILL: f"{_EXEC} or {_EPHEMERAL} (SIGKILL), API (delete)",
     Means.FREEZE: "exec (SIGSTOP), or node agent if allowed",
@@ -88,13 +88,15 @@ class Mechanisms:
             Means.FREEZE: lambda workload, pod: _of_fault(workload.frozen([pod], 1.0)),
             Means.STOP_ONE: lambda workload, _: _of_fault(workload.one_stopped(1.0)[0]),
         }
+        if self._system.profile.lacks.exec and not (means is Means.FREEZE and self._has_agent):
+            return _UNTRIED[means]  # each of the questions may run a command
         try:
             workload = self._system.the(Workload, name)
             pods = workload.ready_pods()
             return questions[means](workload, pods[0]) if pods else _UNTRIED[means]
         except Skipped as why:
             return f"skipped: {why}"
-        except (ApiError, ObserverError, Refusal, Unknown):
+        except (ApiError, ObserverError, Refusal, RespError, Unknown):
             return _UNTRIED[means]
 
     def _crash(self, workload: Workload, pod: Pod) -> str:

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Unknown
 from holdfast.checks import places
 from holdfast.faults.drain import to_evict
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_finished
-from holdfast.observer.observer import ObserverError
 from holdfast.runner.fault_plan.targets import Targets, otherwise
 from holdfast.scenario import disturbances
 from holdfast.scenario.hits import PLACES, Hit, Means, Whom
@@ -78,13 +76,17 @@ class Places:
         return {name: [name] for name in names if anywhere or name in carrying}
 
     def _chosen(self, hit: Hit) -> str:
-        """Empty when only the run can tell, or a store cannot be asked for its primary."""
+        """Empty when only the run can tell, or a store was not asked for its primary."""
         if hit.whom is Whom.NODE_OF_PRIMARY:
             primary = self._targets.primary(hit.entries[0])
             return primary.node if primary else ""
+        stores = self._system.profile.stores
+        primaries = {name: pod.node for name in stores if (pod := self._targets.primary(name))}
+        if hit.whom is Whom.NODE or len(primaries) < len(stores):
+            return ""
         try:
-            return "" if hit.whom is Whom.NODE else places.choose(self._system, self._candidates(hit))[0]
-        except (ApiError, ObserverError, Refusal, Unknown):
+            return places.choose_beside(self._system, self._candidates(hit), primaries)[0]
+        except Unknown:  # no pod is ready
             return ""
 
     def _pods(self, share: str, nodes: Sequence[str]) -> str:

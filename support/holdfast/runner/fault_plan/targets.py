@@ -34,8 +34,9 @@ class Targets:
         return sorted((pod for pod in self._system.parts.pods(name) if not pod.leaving), key=lambda pod: pod.name)
 
     def primary(self, name: str) -> Pod | None:
-        """None when the store was not asked."""
-        return next((pod for pod in self.pods(name) if pod.name == self._primaries.get(name)), None)
+        """None when a store with several pods was not asked."""
+        pods = self.pods(name)
+        return next((pod for pod in pods if pod.name == self._primaries.get(name) or len(pods) == 1), None)
 
     def with_nodes(self, name: str) -> str:
         """A line with the pods of a workload."""
