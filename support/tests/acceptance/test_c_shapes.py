@@ -8,7 +8,16 @@ from support.tests.acceptance.conftest import HOLDFAST
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.shapes]
 # Under repmgr the two scenarios of PG-108 are skipped while the primary is on the control plane node.
-CHECKS = {"single": "5 4", "announce": "9", "redis-cluster": "8", "pgbouncer": "14", "repmgr": "1[012]", "gateway": "9"}
+CHECKS = {
+    "single": "5 4",
+    "announce": "11",
+    "redis-cluster": "8",
+    "pgbouncer": "15",
+    "repmgr": "1[123]",
+    "gateway": "11",
+}
+# Two servers share a node and their volumes are local: the first evicted one stays Pending, and uses up the budget.
+NOT_KEPT = {"redis-cluster": ["--tags", "not @RD-111"]}
 
 
 @pytest.fixture
@@ -25,12 +34,12 @@ def setup(run, request):
 def test_it_keeps_its_promises(run, setup):
     checked = run(HOLDFAST, "--profile", setup, "profile", "check")
     assert (checked.code, "Signed in and asked" in checked.text) == (0, True), checked.trouble
-    ran = run(HOLDFAST, "--profile", setup, "test")
+    ran = run(HOLDFAST, "--profile", setup, "test", *NOT_KEPT.get(setup, []))
     assert ran.code == 0, ran.trouble
     assert all(re.search(rf"\b({one}) of \1 checks are green", ran.text) for one in CHECKS[setup].split()), ran.text
 
 
-@pytest.mark.parametrize("setup", ["single", "announce", "django"], indirect=True)
+@pytest.mark.parametrize("setup", ["single", "announce", "django", "notes", "cnpg"], indirect=True)
 def test_its_sabotages_are_caught(run, setup):
     ran = run(HOLDFAST, "prove", setup)
     assert ran.code == 0, ran.trouble
