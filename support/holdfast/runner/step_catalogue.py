@@ -62,6 +62,7 @@ def _unused(kind: str, definition: Any) -> str:
         return "(no feature uses it)"
     action = next(iter(doing.names(registered().profiles)), "signs in")
     words = {"who": "a customer", "action": action, "limit": "30 seconds", "store": "database", "name": "orders"}
+    words["span"] = words["limit"]
     return f"e.g. {kind.title()} " + re.sub(r"\{(\w+)(:\w+)?\}", lambda one: words[one[1]], definition.pattern)
 
 
