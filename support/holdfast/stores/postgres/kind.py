@@ -29,7 +29,7 @@ class PostgresStore(Postgres):
         return writer.write(self.system)
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
-        if DIRECT not in traffic.run.read().rates:
+        if traffic.leading != DIRECT and DIRECT not in traffic.run.read().rates:
             raise Unknown(
                 'it writes beside holdfast\'s own writers: say "data is being saved in the database ..." first'
             )
