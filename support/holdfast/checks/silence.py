@@ -12,6 +12,7 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.dependencies import used_store
 from holdfast.observer.attempts import Attempt
 from holdfast.report.attach import attach_table
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import disturbances
 from holdfast.scenario.disturbances import NAME_SERVICE
 from holdfast.scenario.incident import let_happen
@@ -88,7 +89,7 @@ def demand_answers(world: World, limit: float) -> None:
     if silent and not failed and all(one.seconds < _NOTICED_S for one in attempts):
         if isinstance(traffic, Visitors) and silent.noun != NAME_SERVICE:
             raise Skipped(f"its page was served without the {silent.noun}: name a `journey` or a `page` that needs it")
-        world.remarks.append(f"No request needed the {silent.noun} while it was silent.")
+        attach_caveat(f"No request needed the {silent.noun} while it was silent, so no time limit was tried.")
 
 
 def are_answered_within(limit: float) -> ComplaintMatcher[Waiting]:

@@ -92,13 +92,16 @@ def test_a_cut_that_shows_nothing_is_never_green() -> None:
         stops(cut_off(1), noun="cache")
 
 
-def answered(incident: Any, noun: str = "database") -> Any:
-    silence.demand_answers(world := with_(incident, Silent(noun)), 10)
-    return world
+def answered(incident: Any, noun: str = "database") -> list[str]:
+    """Its caveats."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(silence, "attach_caveat", (caveats := list[str]()).append)
+        silence.demand_answers(with_(incident, Silent(noun)), 10)
+    return caveats
 
 
 def test_an_error_in_time_is_an_answer_and_one_late_request_is_red() -> None:
-    assert answered(waited(9.9)).remarks == []
+    assert answered(waited(9.9)) == []
     with pytest.raises(AssertionError, match="waited as long as the database was silent; 1 of"):
         answered(waited(20, attempts(SALES, 0.1, IN_EFFECT + 59)))
 
@@ -124,8 +127,8 @@ def test_a_request_that_is_still_open_is_not_counted_as_answered() -> None:
 
 def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
     incident = waited(0, attempts(SALES))
-    assert answered(incident).remarks == ["No request needed the database while it was silent."]
+    assert answered(incident) == ["No request needed the database while it was silent, so no time limit was tried."]
     incident.traffic = Visitors(incident.traffic.run, "", SALES, incident.traffic.run.journal, patience=20)
     with pytest.raises(Skipped, match="served without the database: name a `journey`"):
         answered(incident)
-    assert answered(incident, "name service").remarks
+    assert answered(incident, "name service")
