@@ -47,7 +47,8 @@ DRAIN = """
 @pytest.fixture(scope="module")
 def team(run, tmp_path_factory):
     """A team's repository, and the environment of its CI."""
-    assert run(HOLDFAST, "up", "--with", HOME).code == 0
+    if not accounts.administrator().list("pods", HOME):
+        assert run(HOLDFAST, "up", "--with", HOME).code == 0
     folder = tmp_path_factory.mktemp("team")
     subprocess.run([HOLDFAST, "init"], cwd=folder, check=True, capture_output=True)
     profile = (examples_dir() / "setups" / HOME / "profile.yaml").read_text()
@@ -55,8 +56,7 @@ def team(run, tmp_path_factory):
     roles = run(HOLDFAST, "rights", "--profile", str(folder / "holdfast.yaml"), env={"HOLDFAST_PLATFORM": "existing"})
     accounts.grant(roles.text)
     config = accounts.kubeconfig_of("holdfast:suite", folder)
-    yield folder, {**os.environ, "HOLDFAST_PLATFORM": "existing", "HOLDFAST_KUBECONFIG": str(config)}
-    accounts.withdraw(roles.text)
+    return folder, {**os.environ, "HOLDFAST_PLATFORM": "existing", "HOLDFAST_KUBECONFIG": str(config)}
 
 
 def processes(cluster):
