@@ -177,11 +177,18 @@ def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -
     lines = listed(made.website(), {"promises": [], "workloads": {"site": {"deployment": "site", "replicas": 2}}})
     stopped = row(lines, "every instance of the site is stopped for 20s.")
     assert stopped == ["20 s", "API (scale down)", "all pods of site: site-0, site-1"]
-    assert lines[-3:] == [
-        "Not described; the guards allow any pod of the profile, for up to 600 s:",
-        "the price list is torn up",
-        "Scenario: Only its tag tells",
-    ]
+    assert lines[1] == f"scenarios about the whole profile, in the namespace {NS}"
+    assert lines[-3] == "Not described; the guards allow any pod of the profile, for up to 600 s:"
+    assert lines[-2].endswith("prices/prices.feature:7: the price list is torn up")
+    assert lines[-1].endswith("prices/prices.feature:11: Scenario: Only its tag tells")
+
+
+def test_pods_that_two_entries_share_are_listed_once() -> None:
+    cache = {"statefulset": "sessions", "replicas": 3}
+    body = {"promises": ["redis"], "redis": {"sessions": cache | {"sentinel": cache}}}
+    lines = listed(made.watched_redis(), body)
+    assert sum(line.startswith("pods of sessions:") for line in lines) == 1
+    assert sum("all pods of sessions:" in line for line in lines) == 1
 
 
 def test_a_large_profile_is_listed_in_part_and_says_so(monkeypatch: pytest.MonkeyPatch) -> None:

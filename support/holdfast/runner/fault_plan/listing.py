@@ -40,6 +40,7 @@ from holdfast.scenario.world import Things, World
 _SUBJECTS = 8  # that are listed unless all are asked for: each takes a few commands in its pods
 _WORKLOADS = 16  # of one of them, whose pods are named
 _WITHIN_S = 20.0  # for those that are asked at once
+_WHOLE = "scenarios about the whole profile"
 _WIDTH = 120  # of the lists of pods
 
 Row = tuple[str, str, str]  # the longest duration, the mechanism, the targets
@@ -76,7 +77,7 @@ def with_faults(
         asked = {one: partial(_lines, plans[one], checked.primaries, full=full) for one in some}
         for entry, told in at_once(asked, _WITHIN_S).items():
             if isinstance(told, ApiError):
-                lines.append(f"  {entry or profile.title}: its faults could not be listed ({told})")
+                lines.append(f"  {entry or _WHOLE}: its faults could not be listed ({told})")
             else:
                 lines += told
     if rest:
@@ -100,7 +101,7 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]]) ->
     for subject, scenario in scenarios:
         system.stores_meant, world.things = {}, Things()  # what the steps of the last scenario have named
         tags = set(map(str, scenario.effective_tags))
-        promises, harmless = set(promise_ids(tags)), True
+        promises, harmless = {*promise_ids(tags)} or {str(scenario.location)}, True  # a team's may have none
         when = " (only with --tags @nightly)" if "nightly" in tags else ""
         for step in (one for one in scenario.all_steps if one.step_type != "then"):
             sentence = worded_for(subject, suite.profile, step.name)
@@ -134,9 +135,10 @@ def _lines(plan: _Plan, primaries: Mapping[str, str], *, full: bool) -> list[str
     targets = Targets(system, primaries, full=full)
     places = Places(plan.world, targets)
     rows_of = partial(_rows, targets, places, Mechanisms(system))
-    rows = {key: [row for hit in key[1] for row in rows_of(hit)] for key in plan.promises}
+    # Two entries may share their pods, as a sidecar does.
+    rows = {key: dict.fromkeys(row for hit in key[1] for row in rows_of(hit)) for key in plan.promises}
     first, second = (max((len(row[n]) for some in rows.values() for row in some), default=0) for n in range(2))
-    lines = [f"  {system.subject or system.profile.title}, in the namespace {system.namespace}"]
+    lines = [f"  {system.subject or _WHOLE}, in the namespace {system.namespace}"]
     for line in _pods(plan, targets, places):
         lines += textwrap.wrap(line, _WIDTH, initial_indent=" " * 4, subsequent_indent=" " * 8, break_on_hyphens=False)
     for key, promises in plan.promises.items():
@@ -156,11 +158,11 @@ def _pods(plan: _Plan, targets: Targets, places: Places) -> list[str]:
     names = list(dict.fromkeys([*named, *(plan.world.installation.profile.entries if plan.undescribed else ())]))
     listed = names if targets.full else names[:_WORKLOADS]
     rest = [f"pods of {len(names) - len(listed)} more workloads (--full names them)"] if listed != names else []
-    return [*map(targets.with_nodes, listed), *rest, *places.with_pods(hits)]
+    return [*dict.fromkeys(map(targets.with_nodes, listed)), *rest, *places.with_pods(hits)]
 
 
 def _titled(sentence: str, promises: set[str]) -> str:
-    return f"{' '.join(sorted(promises))}: {sentence}" if promises else sentence
+    return f"{' '.join(sorted(promises))}: {sentence}"
 
 
 def _rows(targets: Targets, places: Places, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
