@@ -93,10 +93,11 @@ class Watched:
                 self.metrics.figures = {"errors": 0.31}
                 _until(lambda: not active())
                 took = time.monotonic() - begun
+                print(f"The fault ended {took:.2f} s after the metric rose.", flush=True)  # noqa: T201
                 ran.wait(LONG_S)
             finally:
                 ran.terminate()
-        print(f"{log.read_text()}\nThe fault ended {took:.2f} s after the metric rose.")  # noqa: T201
+        print(log.read_text())  # noqa: T201
         assert took <= WITHIN_S
         assert ran.returncode == ExitCode.STOPPED
         verdict = verdict_of(folder / "results")
