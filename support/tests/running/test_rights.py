@@ -96,7 +96,8 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    of_the_shop = [use for use in rbac.uses() if use not in ("clusters", "crashes", "causes", "forwarding", "rollouts")]
+    never_demanded = ("crashes", "causes", "forwarding", "rollouts", "drains", "node_agent")
+    of_the_shop = [use for use in rbac.uses() if use not in ("clusters", *never_demanded)]
     assert rbac.uses_promised(PROFILE) == of_the_shop
     models = load_profile("bud-stack")
     assert rbac.uses_promised(models) == ["look", "faults", "clusters"]
