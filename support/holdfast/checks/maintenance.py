@@ -81,6 +81,8 @@ def _empty(incident: Incident, node: str) -> Incident:
     pods, hands = disturbances.system_on(world, [node]), Hands(system.run, system.profile.observer)
     names, everybody = [pod.name for pod in pods], bool(system.profile.allow.drain)
     fault = NodeDrained(hands, node, system.namespace, names, LONGEST_S, everybody)
+    if not everybody:
+        disturbances.tell_spared(system, [node], pods)
     incident.strike(fault, hit=pods).ends_early = True
     world.things.put(drain := Drain(fault, incident.at))
 

@@ -21,7 +21,8 @@ from holdfast.runner import vocabulary
 from holdfast.runner.subjects import runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
-from holdfast.scenario.victim import Victim
+from holdfast.scenario.disturbances import out_of_range
+from holdfast.scenario.victim import IN_THE_NETWORK, Victim
 from holdfast.web.journeys import doing, rehearsal
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
@@ -149,12 +150,19 @@ class _Check:
                 home = " and ".join(possible) if subject.systems is None else subject.title
                 return f'has "{word}", which are words of {" and ".join(having)}, not of {home}. {remedy}'
         told = {one.name: one.value for one in arguments}
-        victim = told.get("victim")
-        if isinstance(victim, Victim) and (why := victim.impossible(told.get("loss", ""), told.get("trouble", ""))):
+        if isinstance(told.get("victim"), Victim) and (
+            why := _impossible(told, packets="packets" in definition.pattern)
+        ):
             return f"cannot be done: {why}."
         if is_general and (noun := subject.lacks(step.name)):
             return f"speaks of the {noun}, which {subject.title} does not have. {_parts(subject)}"
         return ""
+
+
+def _impossible(told: Mapping[str, Any], *, packets: bool) -> str:
+    """By the arguments of a step with a victim. `packets`: it loses or delays them."""
+    why: str = told["victim"].impossible(told.get("loss", ""), IN_THE_NETWORK if packets else told.get("trouble", ""))
+    return why or out_of_range(float(told.get("share", 100)), told.get("late", 0.0), told.get("span", 0.0))
 
 
 def _parts(subject: _Subject) -> str:

@@ -130,7 +130,7 @@ class Needs:
         if not (why := self._node_faults()):
             return ""
         instead = self._profile.lacking("destructive") or self._node_agent()
-        return f"{why}, and to cut a node's pods off instead: {instead}" if instead else ""
+        return f"{why}, nor can the node's pods be cut off instead ({instead})" if instead else ""
 
     def _node_agent(self) -> str:
         return self._once("agent", lambda: why_no_agent(self._cluster, self._profile))
@@ -165,7 +165,8 @@ class Needs:
         place = self._member_of(profile.entries.get(name))
         if (told := profile.lacking("exec")) or place is None:
             return told
-        return unstoppable(self._cluster, place, component_of(profile, name).processes_of(profile.entry(name)))
+        why = unstoppable(self._cluster, place, component_of(profile, name).processes_of(profile.entry(name)))
+        return f"{why}; otherwise {self._node_agent()}" if why else ""
 
     def _member_of(self, part: Workload | None) -> Place | None:
         """A ready instance, None when there is none."""

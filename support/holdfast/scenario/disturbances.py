@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Sequence
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Fault
+from holdfast.faults.guards import LONGEST_S
 from holdfast.faults.node_agent.effects import (
     ANYWHERE,
     PacketsDelayed,
@@ -20,9 +21,10 @@ from holdfast.faults.node_agent.fault import Hands, why_no_agent
 from holdfast.faults.node_agent.program.network import API, DNS
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Json
-from holdfast.kube.workloads import claims_of
+from holdfast.kube.workloads import claims_of, is_ready
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Parts, Pod, Workload, read_pod
 from holdfast.scenario.world import World
@@ -33,6 +35,7 @@ Aim = Callable[[World, Maker], None]  # chooses the pods, and injects the fault 
 CUT_OFF = "is cut off from the "  # and then one of the next three, or a workload
 OTHERS, NETWORK, NAME_SERVICE = "others", "network", "name service"
 _DNS_PORT = 53
+_SHOWN = 5  # pods in one sentence
 _LATEST_S = 5.0  # of a delay: the proof of a longer one would keep the agent from ending it in time
 _SERVICE = "kubernetes.io/service-name"
 
@@ -71,10 +74,19 @@ def isolated(system: Installation, pods: Sequence[Pod], seconds: float, spared: 
     return PodsCutOff(hands(system), system.namespace, _names(pods), seconds, what, rules, ANYWHERE, probed=False)
 
 
+def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
+    """Why no fault has these figures; empty when one can."""
+    if not percent:
+        return "a loss of 0 % is no fault: name a share above it"
+    if late > _LATEST_S:
+        return f"packets can be {_LATEST_S:g} seconds late at most: for more, cut it off from the network"
+    return f"a fault lasts {LONGEST_S / 60:g} minutes at most" if seconds > LONGEST_S else ""
+
+
 def losing(percent: float, seconds: float) -> Maker:
     """Of the packets that come in: the sender of one that is dropped on its way out would know it at once."""
-    if not percent:
-        raise Unknown("a loss of 0 % is no fault: name a share above it")
+    if why := out_of_range(percent=percent):
+        raise Unknown(why)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system, rules = workload.system, [{"way": "in", "share": percent / 100}]
@@ -84,8 +96,8 @@ def losing(percent: float, seconds: float) -> Maker:
 
 
 def delayed(late: float, seconds: float) -> Maker:
-    if late > _LATEST_S:
-        raise Unknown(f"packets can be {_LATEST_S:g} seconds late at most: for more, cut it off from the network")
+    if why := out_of_range(late=late):
+        raise Unknown(why)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         return PacketsDelayed(hands(workload.system), workload.system.namespace, _names(pods), seconds, late)
@@ -128,6 +140,15 @@ def system_on(world: World, nodes: Collection[str]) -> list[Pod]:
     """Those of the whole profile, whatever the scenario's subject is."""
     profile = world.suite.profile
     return pods_on(Parts(world.installation.cluster, profile), profile.entries, nodes)
+
+
+def tell_spared(system: Installation, nodes: Collection[str], hit: Sequence[Pod]) -> None:
+    """Names the namespace's other pods on these nodes: one may be a proxy without which nothing works."""
+    pods = (pod for pod in system.cluster.list("pods", system.namespace) if pod["spec"].get("nodeName") in nodes)
+    spared = sorted({pod["metadata"]["name"] for pod in pods if is_ready(pod)} - {*_names(hit)})
+    if spared:
+        shown = ", ".join(spared[:_SHOWN]) + (f" and {len(spared) - _SHOWN} more" if spared[_SHOWN:] else "")
+        attach_caveat(f"The profile does not name {shown} on {', '.join(sorted(nodes))}, so the fault spared that.")
 
 
 def observers_on(system: Installation, nodes: Collection[str]) -> list[str]:

@@ -45,6 +45,7 @@ def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, 
         spared += disturbances.observers_on(system, nodes)
     fault = disturbances.isolated(system, pods, seconds, spared)
     attach_caveat(f"The system's pods {where} were cut off from the network. No machine lost its power.")
+    disturbances.tell_spared(system, nodes, pods)
     return fault
 
 

@@ -18,6 +18,7 @@ Trouble = Callable[[World, float], None]
 CRASHES, REMOVED, SHUT_DOWN = "crashes", "is killed without warning", "is shut down"
 
 IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that say by how much
+_OF_PODS = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
 
 LOSSES = {CRASHES: "killed", REMOVED: "deleted", SHUT_DOWN: "deleted gently"}
 
@@ -63,7 +64,7 @@ class Victim:
 
     def fates(self) -> list[str]:
         """Everything that can happen to it."""
-        troubles = [*self.troubles, *([f"{CUT_OFF}...", IN_THE_NETWORK] if self.aim else [])]
+        troubles = [*self.troubles, *(_OF_PODS if self.aim else [])]
         return [*self.losses, *(f"{trouble} for ... seconds" for trouble in troubles)]
 
     def _possible(self, refused: str) -> str:

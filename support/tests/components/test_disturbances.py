@@ -223,6 +223,15 @@ def test_a_lost_node_is_the_platforms_where_it_can_and_else_the_systems_pods_the
         lost_nodes.node_lost(scenario(SITE + AGENT + "lacks: {destructive: it is shared}"), "two", 60, "power-off")
 
 
+def test_pods_that_a_lost_node_spares_are_named(scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(disturbances, "attach_caveat", (caveats := list[str]()).append)
+    system = scenario().installation
+    disturbances.tell_spared(system, ["two"], system.parts.pods("server"))
+    assert len(caveats) == 1
+    assert "front-0" in caveats[0]
+    assert "notes-0" not in caveats[0]
+
+
 @pytest.mark.parametrize(("writers", "more"), [([], set()), ([MINORITY], {"observer-two"})])
 def test_on_a_node_that_is_only_cut_off_its_pods_still_reach_each_other(
     scenario: Any, cloud: Cloud, writers: list[str], more: set[str]

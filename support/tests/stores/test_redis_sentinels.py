@@ -11,9 +11,11 @@ import pytest
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import AccessDenied, Deadline
 from holdfast.faults import scripts
+from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.execution import ExecResult
+from holdfast.profiles.differences import Allow
 from holdfast.stores.redis.sentinels import why_none_can_stop
 from support.tests.stores.lab import (
     ADDRESSES,
@@ -120,6 +122,14 @@ def test_a_proxy_before_them_is_tried(chart: Servers, tmp_path: Path, target: in
         cache = beside(chart, cluster, writes_to=f"way:{port}")
         assert cache.try_out() == cache.leadership(Deadline(1)).disputes == told
         assert (write(cache.write())[0] == "fail") == bool(told)
+
+
+def test_the_node_agent_stops_a_sentinel_that_is_process_1(chart: Servers) -> None:
+    cache = beside(chart)
+    cache.system.profile = cache.system.profile.model_copy(update={"allow": Allow(node_agent="It is for tests.")})
+    cache.system.cluster.answer = lambda *_: ExecResult("", "", scripts.PROCESS_1)
+    assert why_none_can_stop(cache.system.cluster, cache.system.profile) == ""
+    assert isinstance(cache.sentinels.one_stopped(5)[0], ContainersFrozen)
 
 
 def test_a_sentinel_beside_a_server_is_stopped_without_it(chart: Servers) -> None:

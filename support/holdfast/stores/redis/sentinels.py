@@ -10,6 +10,7 @@ from typing import Any, cast
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Fault
+from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Cluster, NotFound
@@ -63,7 +64,8 @@ class Sentinels(Answering):
         master = cache.leading_pod()
         if (pod := next((one for one in reversed(self.ready_pods()) if one.uid != master.uid), None)) is None:
             raise Unknown("no Sentinel is ready outside the pod of the master")
-        if why := unstoppable(system.cluster, self.place(pod), self.processes):
+        by_shell = why_no_agent(system.cluster, system.profile)
+        if by_shell and (why := unstoppable(system.cluster, self.place(pod), self.processes)):
             raise Skipped(f"a Sentinel cannot be stopped alone: {why}")
         return self.frozen([pod], seconds), pod
 
@@ -134,6 +136,8 @@ def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> boo
 def why_none_can_stop(cluster: Cluster, profile: Profile) -> str:
     """Why no Sentinel can be taken away without a server; empty when one can."""
     home = profile.cluster.namespace
+    if not why_no_agent(cluster, profile):
+        return ""
     for redis in profile.section(CACHE).values():
         if (entry := getattr(redis, "sentinel", None)) and not _can_be_scaled(cluster, home, redis):
             ready = [body["metadata"]["name"] for body in instances(cluster, home, entry) if is_ready(body)]
