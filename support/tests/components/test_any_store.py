@@ -225,7 +225,8 @@ def test_a_master_that_is_known_by_its_address_is_as_good_as_one_with_a_name() -
 
 def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
     entry = RedisSection.model_validate({"statefulset": "db", "container": "redis"})
-    system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=fake(entry=lambda _: entry))
+    profile = fake(entry=lambda _: entry, allow=fake(node_agent=""))
+    system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=profile)
     made = RedisStore(system, "cache")
     made.pods = lambda: [POD]  # type: ignore[method-assign]
     made.ask = answer  # type: ignore[method-assign]

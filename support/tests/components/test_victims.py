@@ -12,7 +12,7 @@ from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Unknown
 from holdfast.runner.vocabulary import all_victims
-from holdfast.scenario.victim import Victim
+from holdfast.scenario.victim import IN_THE_NETWORK, Victim
 
 VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
 FOR_SOME_TIME = re.compile(r" for (up to )?\d+ \w+$")
@@ -30,12 +30,16 @@ def happenings() -> Iterator[tuple[str, Victim, str]]:
                 yield step.name, hit, step.name.removeprefix(f"{hit.name} ")
 
 
+def trouble(what: str) -> str:
+    return IN_THE_NETWORK if " its packets" in what else FOR_SOME_TIME.sub("", what)
+
+
 def test_every_feature_lets_only_possible_things_happen() -> None:
     found = list(happenings())
     wrong = [
         name
         for name, hit, what in found
-        if what not in hit.losses and FOR_SOME_TIME.sub("", what) not in (hit.troubles if " for " in what else ())
+        if (hit.impossible(trouble=trouble(what)) if FOR_SOME_TIME.search(what) else hit.impossible(loss=what))
     ]
     assert found
     assert wrong == []

@@ -348,7 +348,9 @@ def test_growth_is_promised_only_where_something_of_the_website_grows(tmp_path: 
         assert bool(Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])) != there
 
 
-def test_a_machine_is_taken_that_carries_an_instance_of_the_website(world: World, home: Home) -> None:
+@pytest.mark.parametrize("node_faults", [object(), None])
+def test_a_machine_is_taken_that_carries_an_instance_of_the_website(world: World, node_faults: Any) -> None:
+    world.suite.platform = fake(node_faults=node_faults)
     nodes.LOADS["an instance of the website"](world)
     machine = world.things.get(nodes.Node)
     assert (machine.name, machine.lacking, list(machine.pods)) == ("three", [], ["front", "server"])
