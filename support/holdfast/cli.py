@@ -300,6 +300,8 @@ def _parse(arguments: Sequence[str]) -> argparse.Namespace:
     """Everything that `test` and `prove` do not know themselves is passed on as it is."""
     parser = _parser()
     options, rest = parser.parse_known_args(arguments)
+    if options.command == "profile" and not options.file and len(rest) == 1 and not rest[0].startswith("-"):
+        options.file = rest.pop()  # after an option, argparse takes no optional positional any more
     if rest and options.command not in ("test", "prove"):
         parser.error(f"unrecognized arguments: {' '.join(rest)}")
     options.behave = rest

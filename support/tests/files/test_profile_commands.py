@@ -133,3 +133,9 @@ def test_halt_goes_on_when_one_cluster_refuses_it(
 @pytest.mark.parametrize("words", [("profile", "check", "", "--offline"), ("discover", "-n", "..")])
 def test_what_is_no_name_is_refused(apis: Apis, words: tuple[str, ...]) -> None:
     assert cli.main(words) == ExitCode.USAGE
+
+
+def test_the_file_may_follow_an_option(apis: Apis, capsys: pytest.CaptureFixture[str]) -> None:
+    Path("own.yaml").write_text(SITE)
+    assert cli.main(["profile", "check", "--offline", "own.yaml"]) == ExitCode.OK
+    assert "own.yaml has no mistakes" in capsys.readouterr().out
