@@ -108,7 +108,7 @@ def test_an_old_account_is_let_in_and_skips_only_what_needs_the_new_rights() -> 
         ("drain", {"lacks": {"destructive": "it is shared"}}, "it is shared"),
         ("node_power", {"allow": AGENT}, "cannot make nodes fail"),
         ("node_power node_network node_loss", {"allow": AGENT}, ""),
-        ("node_power node_loss", {}, "cannot make nodes fail, and to cut a node's pods off instead: it needs the node"),
+        ("node_power node_loss", {}, "cut off instead (it needs the node agent"),
         ("node_power node_loss", {"allow": AGENT, "lacks": {"destructive": "it is shared"}}, "it is shared"),
         ("zones", {}, "names none"),
         ("zones", {"zones": "aaB"}, "names one"),
