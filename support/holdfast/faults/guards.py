@@ -145,7 +145,7 @@ class Guards:
         if missing:
             raise Refusal(
                 f"This account may not {', '.join(str(right) for right in missing)}.",
-                "Grant it (`uv run holdfast rights` prints what the suite needs), or run nothing that breaks things.",
+                "Grant it (`holdfast rights` prints what the suite needs), or run nothing that breaks things.",
                 ExitCode.MISSING_RIGHT,
             )
 
@@ -168,7 +168,7 @@ class Guards:
                 continue
             raise Refusal(
                 f"A fault is still open: {intent.kind} at {intent.target}, of run {intent.run}.",
-                "Wait until it is over, or end it now: uv run holdfast halt",
+                "Wait until it is over, or end it now: holdfast halt",
                 ExitCode.IN_THE_WAY,
             )
         # Stepped load counts as one fault, however many steps it has.

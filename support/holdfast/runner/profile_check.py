@@ -149,7 +149,7 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
         chosen=chosen,
         skipped=skipped,
         hit=list(_hit(tried, chosen, machines=bool(platform.node_faults))),
-        refusals=[*_refusals(cluster, found, chosen), *cordons],
+        refusals=[*_refusals(cluster, platform, found, chosen), *cordons],
         cordoned=everywhere,
         open=list(_left_open(cluster, found)) if tried else [],
         warnings=list(_shut_out(cluster, found, states)),
@@ -330,9 +330,12 @@ def _cordons(cluster: Cluster, states: Mapping[str, PartState | ApiError]) -> tu
     return [Refusal(sentence, remedy, ExitCode.UNSAFE_TARGET)], used <= cordoned
 
 
-def _refusals(cluster: Cluster, profile: Profile, chosen: Sequence[Scenario]) -> list[Refusal]:
+def _refusals(
+    cluster: Cluster, platform: ClusterProvider, profile: Profile, chosen: Sequence[Scenario]
+) -> list[Refusal]:
     """What a run asks before it begins, and before it breaks anything."""
-    uses, found = rbac.uses_of(tags for _, tags in chosen), []
+    absent = rbac.without_means(profile, machines=platform.node_faults is not None)
+    uses, found = rbac.uses_of((tags for _, tags in chosen), absent), []
     asked = [partial(rbac.demand, cluster, profile, uses)]
     if any(tags & _BREAKING for _, tags in chosen):
         asked.append(partial(guards_of(cluster, profile, "check").check_place, profile.cluster.namespace))

@@ -95,7 +95,7 @@ def demand(cluster: Cluster, profile: Profile, chosen: Iterable[str]) -> None:
         more = f" and {len(missing) - _SHOWN} more" if len(missing) > _SHOWN else ""
         raise Refusal(
             f"This account may not {', '.join(missing[:_SHOWN])}{more}.",
-            "Have them granted: `uv run holdfast rights` prints the roles; or choose scenarios that need less.",
+            "Have them granted: `holdfast rights` prints the roles; or choose scenarios that need less.",
             ExitCode.MISSING_RIGHT,
         )
 

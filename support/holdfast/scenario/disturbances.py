@@ -148,7 +148,7 @@ def tell_spared(system: Installation, nodes: Collection[str], hit: Sequence[Pod]
     spared = sorted({pod["metadata"]["name"] for pod in pods if is_ready(pod)} - {*_names(hit)})
     if spared:
         shown = ", ".join(spared[:_SHOWN]) + (f" and {len(spared) - _SHOWN} more" if spared[_SHOWN:] else "")
-        attach_caveat(f"The profile does not name {shown} on {', '.join(sorted(nodes))}, so the fault spared that.")
+        attach_caveat(f"The fault spared pods on {', '.join(sorted(nodes))} that the profile does not name: {shown}.")
 
 
 def observers_on(system: Installation, nodes: Collection[str]) -> list[str]:

@@ -273,6 +273,7 @@ class Incident:
             *([("bar", str(self.bar))] if self.bar is not NOT_DERIVED else []),
             ("proof of the fault", self.injection.proof),
             ("confirmed before / after", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
+            ("failed attempts", str(sum(one.failures for one in bounds.outages))),
             ("observer late (99 %; at worst)", late),
         ]
         if verdict.kept and bounds.lower > self.bar.seconds:

@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled
-from holdfast.faults.node_agent.effects import ContainersFrozen
+from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.observer import recovery_budget
@@ -85,7 +85,9 @@ def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failove
     """Packets of the primary's pod are dropped or delayed."""
     incident = begin(world, noun)
     incident.missing = "missing after the network was whole again"
-    return incident.strike(make(incident.store, [incident.leader]), incident.budget("takeover"))
+    fault = make(incident.store, [incident.leader])
+    alone = isinstance(fault, PodsCutOff) and fault.what.endswith((disturbances.OTHERS, disturbances.NETWORK))
+    return incident.strike(fault, incident.budget("takeover") if alone else recovery_budget.NOT_DERIVED)
 
 
 def cut_power(world: World, noun: str) -> Failover:

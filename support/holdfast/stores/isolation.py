@@ -11,6 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.downtime import Moment
 from holdfast.report.attach import attach_table
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, Failover
@@ -70,6 +71,10 @@ def demand_stopped(world: World, noun: str, limit: float) -> None:
     seen = Confirmations(attempts, Moment(incident.fault, incident.in_effect), beside.causes)
     attach_table("On the side of the cut-off leader", ["figure", "value"], [(beside.leader, str(seen))])
     expect(seen, end_within(limit), f"The {MEMBERS[noun]} that was cut off still confirmed data after {limit:g} s")
+    if seen.last and beside.probe not in traffic.writers:  # else the ledger tells what has become of them
+        count, last = sum(one.ok for one in attempts), seen.last.end - incident.fault
+        alone = f"The {MEMBERS[noun]} that was cut off confirmed {count} more writes, the last after {last:.1f} s."
+        attach_caveat(f"{alone} They are lost if another one has taken over.")
 
 
 def end_within(limit: float) -> ComplaintMatcher[Confirmations]:

@@ -65,6 +65,15 @@ def stops(incident: Any, limit: float = 45, beside: Any = BESIDE, noun: str = "d
     isolation.demand_stopped(with_(incident, beside), noun, limit)
 
 
+def test_writes_of_a_cut_off_primary_that_no_ledger_has_are_a_caveat(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(isolation, "attach_caveat", (caveats := list[str]()).append)
+    stops(incident := cut_off(6.0))
+    assert caveats == []
+    monkeypatch.setattr(type(incident.traffic), "writers", ())
+    stops(incident)
+    assert "more writes, the last after 6." in caveats[0]
+
+
 def test_a_cut_off_primary_is_kept_by_the_upper_bound_and_broken_by_the_lower() -> None:
     """The cut came at some moment within half a second."""
     stops(cut_off(44.4))

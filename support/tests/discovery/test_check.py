@@ -134,6 +134,15 @@ def test_missing_rights() -> None:
     assert any("may not patch pods/ephemeralcontainers" in one and "skipped" in one for one in found.lines())
 
 
+def test_a_node_whose_pods_are_cut_off_needs_no_right_of_the_janitor(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(checking.rbac, "demand", lambda _, __, uses: asked.extend(uses))
+    asked: list[str] = []
+    profile = Profile.model_validate({"promises": ["postgres"], "cluster": {"namespace": NS}})
+    chosen = [("Outages", {"destructive", "needs.node_power", "needs.node_loss"})]
+    checking._refusals(databases().cluster(), ExistingProvider([], ""), profile, chosen)
+    assert asked == ["look", "faults"]
+
+
 def test_nothing_is_left_open_for_an_account_with_all_rights() -> None:
     assert checked(databases()).open == []
 

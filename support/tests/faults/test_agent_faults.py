@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import Any
 
 import pytest
+from hamcrest import equal_to
 
 from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.waiting import eventually
 from holdfast.faults import intents
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
@@ -136,11 +139,25 @@ def test_an_end_that_is_in_doubt_is_an_error_and_the_jobs_go_all_the_same(cluste
     assert cluster.list("jobs") == []
 
 
-def test_an_agent_that_has_left_after_its_time_is_no_error(cluster: Any) -> None:
+@pytest.mark.parametrize("lost", [False, True])
+def test_the_agents_are_asked_when_the_time_is_over_however_late_the_scenario_ends(cluster: Any, lost: bool) -> None:
+    ready, cluster.words = runner(cluster), {"end": AWAY} if lost else {}
+    injection = ready.inject(cut(0.5))
+    eventually(lambda _: cluster.list("jobs"), equal_to([]), 30, "The Jobs must go with the fault")
+    cluster.words = {"end": AWAY}  # they have left
+    with pytest.raises(FaultFailed, match="too early") if lost else contextlib.nullcontext():
+        ready.end(injection)
+
+
+@pytest.mark.parametrize("restarts", [0, 1])
+def test_an_agent_that_is_only_slow_to_answer_is_not_lost(cluster: Any, restarts: int) -> None:
     ready = runner(cluster)
-    injection, cluster.words = ready.inject(cut(1e-6)), {"end": AWAY}
-    ready.end(injection)
-    assert nothing_is_left(cluster)
+    injection, cluster.words = ready.inject(cut()), {"end": AWAY}
+    for pod in (body for key, body in cluster.objects.items() if key[:2] == ("pods", "holdfast")):
+        pod["status"]["conditions"] = [{"type": "Ready", "status": "True"}]
+        pod["status"]["containerStatuses"][0]["restartCount"] = restarts
+    with pytest.raises(FaultFailed, match="too early") if restarts else contextlib.nullcontext():
+        ready.end(injection)
 
 
 def test_the_probed_ports_are_those_of_every_probe_over_the_network_and_of_sidecars() -> None:

@@ -12,8 +12,8 @@ from typing import ClassVar, TypeVar
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import Skipped, unsafe_target
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.base.errors import Refusal, Skipped, unsafe_target
+from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.job import ArmedJob
 from holdfast.faults.proof import FaultFailed, seen
@@ -31,6 +31,7 @@ RIGHTS = (
 _SANDBOXED = re.compile("gvisor|runsc|kata|firecracker", re.IGNORECASE)  # their packets and processes pass the node by
 _POD = {"hostPID": True, "automountServiceAccountToken": False, "terminationGracePeriodSeconds": 10}
 _PRIVILEGED = {"privileged": True, "runAsUser": 0, "runAsNonRoot": False}
+_CLOSING_S = 0.5  # seconds after the timer of the agents
 _END_S = 3.0  # seconds for the word to end; then the deletion of the Job does it
 _AT_ONCE = 64  # nodes
 
@@ -69,7 +70,7 @@ class AgentFault:
     effect: ClassVar[str]
     _plans: dict[str, dict[str, Json]] = field(default_factory=dict, init=False)  # node -> pod -> plan
     _jobs: dict[str, ArmedJob] = field(default_factory=dict, init=False)
-    _until: float = field(default=0.0, init=False)
+    _closing: threading.Timer | None = field(default=None, init=False, compare=False)
     _ended: bool = field(default=False, init=False)
     _trouble: list[str] = field(default_factory=list, init=False)
     _ending: threading.Lock = field(default_factory=threading.Lock, init=False, compare=False)
@@ -118,8 +119,15 @@ class AgentFault:
             raise
 
     def inject(self, cluster: Cluster) -> None:
-        self._until = SYSTEM_CLOCK.now() + self.seconds
         _at_once(lambda job: job.ask(cluster, "begin"), self._jobs.values())
+        self._closing = threading.Timer(self.seconds + _CLOSING_S, self._close, [cluster])
+        self._closing.daemon = True
+        self._closing.start()
+
+    def _close(self, cluster: Cluster) -> None:
+        """Asks the agents whether they have seen it through, while they still answer: the scenario may ask later."""
+        with contextlib.suppress(ApiError, Refusal):  # the scenario's own revert tries again
+            self.revert(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         proofs: dict[str, str] = {}
@@ -134,6 +142,8 @@ class AgentFault:
 
     def revert(self, cluster: Cluster) -> None:
         """Thread-safe. An agent that was told to end begins nothing any more."""
+        if self._closing:
+            self._closing.cancel()
         with self._ending:
             if not self._ended:
                 self._trouble = list(filter(None, _at_once(lambda job: self._end(cluster, job), self._jobs.values())))
@@ -144,8 +154,8 @@ class AgentFault:
         try:
             left = job.ask(cluster, "end", _END_S)["left"]
         except (FaultFailed, ApiError) as error:
-            early = SYSTEM_CLOCK.now() < self._until
-            return f"the node agent was lost, so the fault may have ended too early ({error})" if early else ""
+            lost = f"the node agent was lost, so the fault may have ended too early ({error})"
+            return "" if job.has_kept_running(cluster) else lost  # only slow: it ends the fault as its Job goes
         return f"the fault goes on in {', '.join(left)}" if left else ""
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:

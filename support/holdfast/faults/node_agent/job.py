@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import secrets
 from collections.abc import Mapping
@@ -18,6 +19,7 @@ from holdfast.faults.node_agent import program
 from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE, why_refused
 from holdfast.profiles.observer import OWN_IMAGE, Source
 
@@ -126,6 +128,19 @@ class ArmedJob:
         if "error" in answer:
             raise FaultFailed(f"{self._pod}: {answer['error']}")
         return answer
+
+    def has_kept_running(self, cluster: Cluster) -> bool:
+        """Whether the container that was armed still runs, as far as the API server knows."""
+        with contextlib.suppress(ApiError):
+            for pod in cluster.list("pods", NAMESPACE, f"{_JOB}={self.name}"):
+                status = next(iter(pod.get("status", {}).get("containerStatuses") or [{}]))
+                if (
+                    pod["metadata"]["name"] == self._pod
+                    and is_ready(pod)
+                    and "deletionTimestamp" not in pod["metadata"]
+                ):
+                    return not status.get("restartCount")
+        return False
 
     def remove(self, cluster: Cluster) -> None:
         """Its program ends the fault when its pod is told to stop. Idempotent."""
