@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.leadership import HistoryEntry
+from holdfast.stores.postgres.view import asynchrony_in
 from support.tests.components.test_one_database import SPACE, over
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
@@ -97,6 +99,13 @@ def test_the_operator_s_record_labels_and_members_name_one_leader(world: World) 
     assert (seen.disputes, seen.copies, seen.gaps) == ([], 2, [])
     assert (database.problems(Deadline(1)), database.risks(Deadline(1))) == ([], [])
     assert database.sync_follower() == "orders-2,orders-3"
+
+
+def test_asynchronous_replicas_are_blamed_on_the_operator_s_own_setting(world: World) -> None:
+    cluster: Any = world.installation.cluster
+    del cluster.objects["clusters", SPACE, "orders"]["spec"]["postgresql"]
+    (told,) = asynchrony_in(replace(world.the(PostgresStore).view(Deadline(1)), replication=[]))
+    assert told.endswith("no synchronous replica (spec.postgresql.synchronous is False)")
 
 
 def test_a_change_that_is_not_finished_is_a_dispute(world: World) -> None:

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 
 Figure = tuple[str, str]  # name and value
 MODE = "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`
+MODE_CALLED = "mode_called"  # what the manager's users know that setting as, if it has another name there
 _SMALLEST_TTL = 20.0  # seconds; Patroni silently raises anything smaller
 
 PAUSED = "no member may take over: the failover is paused"

@@ -9,7 +9,7 @@ from typing import Any
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import Row
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres.settings import MODE
+from holdfast.stores.postgres.settings import MODE, MODE_CALLED
 
 _MEGABYTE = 1_000_000  # bytes of lag that the promise allows
 _ROLES = {True: "replica", False: "primary", None: "without role"}  # by whether it is in recovery
@@ -147,7 +147,8 @@ def asynchrony_in(view: ClusterView) -> list[str]:
     synchronous = synchronous_in(view.replication)
     if not synchronous:
         names = view.settings.get("synchronous_standby_names")
-        setting = f"{MODE} is {view.settings.get(MODE)}" if names is None else f"synchronous_standby_names is {names!r}"
+        mode = f"{view.settings.get(MODE_CALLED, MODE)} is {view.settings.get(MODE)}"
+        setting = mode if names is None else f"synchronous_standby_names is {names!r}"
         return [f"replicas are asynchronous: no synchronous replica ({setting})"]
     if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
         named, says = view.sync_follower or "no member", ", ".join(synchronous)

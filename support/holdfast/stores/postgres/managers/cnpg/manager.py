@@ -13,7 +13,7 @@ from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
-from holdfast.stores.postgres.settings import MODE, FailoverSettings, Figure
+from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
 
 if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients
@@ -121,7 +121,8 @@ class CloudNativePG:
 
     def settings(self) -> Mapping[str, Any]:
         told = settings_of(self._described(), self._system.parts.bodies(self._database.name))
-        return {**told, "machine": control_plane.not_ready_after(self._system.cluster)}
+        machine = control_plane.not_ready_after(self._system.cluster)
+        return {**told, "machine": machine, MODE_CALLED: "spec.postgresql.synchronous"}
 
     def timing(self, settings: Mapping[str, Any], clients: Clients) -> FailoverSettings:
         return timing_of(settings, clients)
