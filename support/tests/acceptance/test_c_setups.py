@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import cache
+from pathlib import Path
 
 import pytest
 
@@ -55,6 +56,24 @@ def test_the_verdicts_are_true(outside: Outside, name: str, kept: list[str], bro
     assert [one.id for one in verdict.judged if one.state in ("broken", "not known")] == list(broken), ran.text
     assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
     assert ran.code == bool(broken)
+
+
+@pytest.mark.parametrize(
+    ("name", "kept", "broken"),
+    [
+        ("patroni", ["PG-114"], {"PG-113": "no synchronous replica"}),
+        ("sentinel", [], {"RD-110": "the master confirms writes without any replica"}),
+    ],
+)
+def test_the_verdicts_on_partitions_and_drains_are_true(
+    run: Run, tmp_path: Path, name: str, kept: list[str], broken: dict[str, str]
+) -> None:
+    tags = " or ".join(f"@{promise}" for promise in (*kept, *broken))
+    ran = run(BEHAVE, "--tags", tags, env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(tmp_path)})
+    verdict = verdict_of(tmp_path / "results")
+    assert [one.id for one in verdict.judged if one.state == "kept"] == kept, ran.text
+    assert [one.id for one in verdict.judged if one.state == "broken"] == list(broken), ran.text
+    assert all(cause in verdict.of(promise).results[0].message for promise, cause in broken.items()), ran.text
 
 
 def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside) -> None:
