@@ -7,12 +7,15 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
+from holdfast.faults.base import reach_of
 from holdfast.kube import Json
 from holdfast.kube.workloads import ZONE, is_schedulable
+from holdfast.observer.verdicts import Measurement
 from holdfast.scenario import disturbances, lost_nodes
 from holdfast.scenario.fault_injection import warm_up
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.store import Store
 
@@ -20,6 +23,17 @@ from holdfast.stores.store import Store
 @dataclass(slots=True)
 class LostPlace(WorkloadIncident):
     """A website without a node or a zone. It has shown all when customers are served again."""
+
+    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """First what is down although the fault has not hit it: that the others are is no news."""
+        hit = reach_of(self.injection.fault).pods
+        pods = (pod for pod in all_pods(self.system) if (self.system.namespace, pod.name) not in hit)
+        down = [
+            f"{pod.name} on {pod.node} is not ready, although it was not hit"
+            for pod in pods
+            if pod.node and not pod.ready
+        ]
+        return [*down, *self.causes] or WorkloadIncident.explain(self, seen, limit)
 
     def await_effect(self, within: float) -> bool:
         self.traffic.settle(self.in_effect, within)

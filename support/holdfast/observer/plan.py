@@ -42,6 +42,7 @@ class HttpProbe:
     sending_s: float = 0.0  # seconds of these for which the request is on its way, as on a slow line
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
     kept: bool = False  # whether connections are used again
+    connect_s: float = 0.0  # seconds of `within` for the connection; 0: two
 
     def spec(self) -> Spec:
         plain = {name: getattr(self, name) for name in self.__slots__}

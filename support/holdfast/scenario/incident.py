@@ -353,7 +353,7 @@ def judge_after_end(incident: Incident, limit: float) -> Judged:
     """
     end = incident.end()
     over = f"{round(end.after - incident.in_effect, 1):g} to {end.before - incident.in_effect:.1f} s after it had begun"
-    judged = incident.judge(limit, end, figures=[("failure over", over)])
+    judged = incident.judge(limit, end, figures=[("failure over", over)], after="it had ended")
     return judged if judged.verdict.kept else replace(judged, causes=[*incident.aftermath(limit), *judged.causes])
 
 

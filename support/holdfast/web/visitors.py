@@ -112,7 +112,7 @@ def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpPro
 
 def _look(system: GenericSystem, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
     page = _page_probe(system, LOOKS, rate)
-    page = replace(page, sending_s=sending_s, within=max(page.within, patience))
+    page = replace(page, sending_s=sending_s, within=max(page.within, patience), connect_s=patience)
     others = _other_backends(system, page)
     run = system.observer.start(ProbePlan([page, *others.values()], LONGEST_S, yields=True))
     made = Visitors(run, "", LOOKS, beside=[one.name for one in others.values()], system=system, dense=True)

@@ -16,7 +16,7 @@ from urllib.parse import quote, urlencode, urljoin, urlsplit
 
 from . import templates
 from .expectations import MOVED, Answer, Values
-from .web import Reply, exchange
+from .web import CONNECT_S, Reply, exchange
 
 TOO_MANY = 429
 _REDIRECTS = 10
@@ -130,10 +130,10 @@ class Browser:
         )
         wrote, self.wrote = self.wrote, self.wrote or request.method not in ("GET", "HEAD")
         if self.cache is None or request.method != "GET" or step["verb"] == "submit":
-            reply = await self._exchange(sent, step["timeout_s"])
+            reply = await self._exchange(sent, step)
         else:
             if (key := repr(sent)) not in self.cache:
-                self.cache[key] = asyncio.create_task(self._exchange(sent, step["timeout_s"]))
+                self.cache[key] = asyncio.create_task(self._exchange(sent, step))
             reply = await self.cache[key]
         if not reply.sent:
             reply = replace(reply, error=f"{reply.error} ({urlsplit(base).netloc})")
@@ -143,10 +143,11 @@ class Browser:
             _set_cookie(jar, line)
         return Answer(request.url, reply, private=step["signs_in"])
 
-    async def _exchange(self, request: Request, within: float) -> Reply:
+    async def _exchange(self, request: Request, step: Mapping[str, Any]) -> Reply:
+        within, connect_s = step["timeout_s"], step.get("connect_s") or CONNECT_S
         while True:
             left = max(0.001, min(within, self.until - time.monotonic()))
-            reply = await exchange(request.url, request.method, request.headers, request.body, left)
+            reply = await exchange(request.url, request.method, request.headers, request.body, left, connect_s)
             asked = reply.headers.get("retry-after", "").strip()
             pause = max(_PAUSE_S, float(asked) if asked.isdecimal() else 0.0)
             if reply.status != TOO_MANY or not self.patient or time.monotonic() + pause + 1 > self.until:

@@ -20,7 +20,7 @@ from .journeys import Customer
 from .ledger_ids import Note, note
 from .names import RecentNames
 from .result import Result
-from .web import Line, Reply, exchange
+from .web import CONNECT_S, Line, Reply, exchange
 
 _INSTALLED_AS = "holdfast.observer.agent"  # how a store's probe imports this package
 _HIGHEST_RATE = 200.0  # attempts per second of one probe; above, the observer would be the load
@@ -91,6 +91,7 @@ class HttpProbe(_Base):
         self._told: dict[str, str] = dict(spec.get("expect_headers", {}))
         self._words = str(spec.get("expect_words", ""))
         self._sending_s = float(spec.get("sending_s", 0.0))
+        self._connect_s = float(spec.get("connect_s") or CONNECT_S)
         self._tls, self._kept = spec.get("tls"), deque[Line]() if spec.get("kept") else None
         if self._body is not None:
             self._headers |= {"content-type": "application/json"}
@@ -111,6 +112,7 @@ class HttpProbe(_Base):
             headers,
             self._body,
             self.within,
+            self._connect_s,
             sending_s=sending_s,
             tls=self._tls,
             kept=self._kept,

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 
 from .tls import Tls, calling
 
+CONNECT_S = 2.0  # for a connection, unless its client is a patient one
 LONGEST_HEAD = 64 * 1024  # bytes of a head or a line; also asyncio's own limit for one line
 LONGEST_BODY = 32 * 1024 * 1024  # bytes; the agent's memory is limited
 
@@ -46,7 +47,7 @@ async def exchange(
     headers: Mapping[str, str],
     body: bytes | None,
     within: float,
-    connect_within: float = 2.0,
+    connect_within: float = CONNECT_S,
     *,
     sending_s: float = 0.0,
     tls: Tls | None = None,

@@ -153,8 +153,8 @@ def start_usual(
     made = customer.script(repeated=True)
     for sentence in journey.again:
         made.add(script.said_in(actions, sentence), _WHO)
-    for step in made.steps:
-        step["timeout_s"] = max(step["timeout_s"], patience)
+    for step in made.steps if patience else ():
+        step["timeout_s"], step["connect_s"] = max(step["timeout_s"], patience), patience
     return start(customer, made, " and ".join(journey.again), rate)
 
 
