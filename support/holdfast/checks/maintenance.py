@@ -65,6 +65,7 @@ def empty_websites_node(world: World) -> Incident:
     """See `places.choose`."""
     _demand_allowed(world)
     node, only_there = places.node_with_website(world.installation)
+    world.traffic.dense = False  # what all pods could take may overload those that are left, for as long as it lasts
     begin_to_count(world)
     causes = [f"{node} alone had {name}" for name in only_there]
     return _empty(places.LostPlace(world, world.traffic, None, causes=causes), node)
