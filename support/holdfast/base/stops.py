@@ -17,7 +17,7 @@ class Trip:
 
     words: str  # for the owner, such as: "errors" was 0.31, above its limit of 0.05
     detail: str  # for the engineer
-    at: float  # when the reading began, in seconds since the epoch
+    at: float  # when the reading began, on the monotonic clock, which all processes of a machine share
 
 
 class StopNote:

@@ -11,6 +11,7 @@ from typing import Any, Protocol, cast
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped
 from holdfast.base.stops import STOPPED, StopNote, Trip
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube.client import Cluster
 
 EVERY_S = 1.0  # between the beginnings of two readings, which may overlap
@@ -59,14 +60,14 @@ class _Held:
     cluster: Cluster
     lock: threading.Lock = field(default_factory=threading.Lock)  # one revert at a time
     injected: bool = False  # whether `inject` had returned before any trip; if not, only the last revert counts
-    ended: float | None = None  # in seconds since the epoch
+    ended: float | None = None  # on the clock of Trip.at
     error: str = "it is still being reverted"
 
     def revert(self) -> None:
         with self.lock:
             self.fault.revert(self.cluster)
             if self.ended is None or not self.injected:
-                self.ended = time.time()
+                self.ended = SYSTEM_CLOCK.now()
 
     def insist(self, until: float) -> None:
         while True:
@@ -74,9 +75,9 @@ class _Held:
                 return self.revert()
             except Exception as error:  # told in the scenario's result
                 self.error = str(error).partition("\n")[0]
-            if time.time() > until:
+            if SYSTEM_CLOCK.now() > until:
                 return None
-            time.sleep(_RETRY_S)
+            SYSTEM_CLOCK.sleep(_RETRY_S)
 
 
 @dataclass(slots=True)
@@ -216,14 +217,14 @@ class StopWatch:
             if trip is None or window.trip or window.closed.is_set():
                 return
             window.ending, window.trip, self._earlier = list(window.held), trip, trip
-        until = time.time() + _REVERT_S
+        until = SYSTEM_CLOCK.now() + _REVERT_S
         threads = [_start(one.insist, until) for one in window.ending]
         try:
             with contextlib.suppress(OSError):  # a full disk must not keep this worker from stopping
                 if self._note:
                     self._note.write(trip)
             for thread in threads:
-                thread.join(max(0.0, until + _RETRY_S - time.time()))
+                thread.join(max(0.0, until + _RETRY_S - SYSTEM_CLOCK.now()))
         finally:
             window.ended.set()
         with contextlib.suppress(OSError):  # the scenario's result says it, too

@@ -8,7 +8,6 @@ import queue
 import re
 import ssl
 import threading
-import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from dataclasses import dataclass
@@ -16,7 +15,7 @@ from typing import Any
 from urllib.parse import urlencode, urlsplit
 
 from holdfast.base.stops import Trip
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.kube import Cluster, NotFound
 from holdfast.observer.observer import Agent, HttpAnswer, Observer
 from holdfast.profiles import Profile
@@ -56,11 +55,11 @@ class StopConditions:
 
     def prepare(self) -> Trip | None:
         """Finds the observers and reads the Secrets, so that a reading needs one API call."""
-        return next((_trip(one, time.time()) for one in self._prepare()), None)
+        return next((_trip(one, SYSTEM_CLOCK.now()) for one in self._prepare()), None)
 
     def read(self) -> Trip | None:
         """The first condition that trips, without waiting for slower ones."""
-        begun, pool = time.time(), ThreadPoolExecutor(len(self._conditions))
+        begun, pool = SYSTEM_CLOCK.now(), ThreadPoolExecutor(len(self._conditions))
         readings = [pool.submit(self._read, name) for name in self._conditions]
         pool.shutdown(wait=False)
         return next((_trip(one.result(), begun) for one in as_completed(readings) if one.result().trips), None)

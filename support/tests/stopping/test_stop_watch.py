@@ -74,7 +74,7 @@ class Run:
         return None
 
     def read(self) -> Trip | None:
-        return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.time()) if self.bad else None
+        return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.monotonic()) if self.bad else None
 
     def trip(self) -> None:
         """Returns when the watch has reverted what it holds."""

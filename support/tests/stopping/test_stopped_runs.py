@@ -38,7 +38,7 @@ from holdfast.runner.hooks import after_scenario, after_step
 stop.EVERY_S = 0.05
 def read():
     if os.path.exists("bad"):
-        return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.time())
+        return Trip('"errors" was 2, above its limit of 1', "errors is 2", time.monotonic())
 def before_scenario(context, scenario):
     if "anew" in scenario.tags:
         StopNote(results_dir()).remove()
