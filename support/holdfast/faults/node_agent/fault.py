@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import re
 import threading
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
@@ -59,7 +60,7 @@ class Hands:
 
 
 @dataclass
-class AgentFault:
+class AgentFault(ABC):
     """One effect in these pods for `seconds`. A subclass says what the agent must know of each pod."""
 
     hands: Hands
@@ -75,9 +76,9 @@ class AgentFault:
     _trouble: list[str] = field(default_factory=list, init=False)
     _ending: threading.Lock = field(default_factory=threading.Lock, init=False, compare=False)
 
+    @abstractmethod
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         """Raises Skipped where the fault cannot work."""
-        raise NotImplementedError
 
     @property
     def named(self) -> str:
