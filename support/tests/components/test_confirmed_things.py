@@ -13,6 +13,7 @@ from holdfast.base.waiting import Unknown, mismatch
 from holdfast.observer.ledger import LedgerVerdict
 from holdfast.profiles.website import Write
 from holdfast.web.read_back import is_all_there
+from support.tests.journeys.closed_loop import closed_loop
 from support.tests.journeys.lab import Lab, Scenario, laboratory
 from support.tests.journeys.shop import Asked, Told
 
@@ -59,7 +60,7 @@ class Notes:
 
 @pytest.fixture
 def notes(tmp_path: Path) -> Iterator[Notes]:
-    with laboratory(tmp_path) as lab:
+    with closed_loop(), laboratory(tmp_path) as lab:
         lab.shop.hook = found = Notes(lab)
         yield found
 

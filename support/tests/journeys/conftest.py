@@ -5,10 +5,11 @@ from pathlib import Path
 
 import pytest
 
+from support.tests.journeys.closed_loop import closed_loop
 from support.tests.journeys.lab import Lab, laboratory
 
 
 @pytest.fixture
 def lab(tmp_path: Path) -> Iterator[Lab]:
-    with laboratory(tmp_path) as found:
+    with closed_loop(), laboratory(tmp_path) as found:
         yield found

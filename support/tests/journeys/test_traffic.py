@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Callable
 from typing import Any
 from unittest.mock import patch
@@ -14,6 +15,7 @@ from holdfast.observer.ledger import LedgerVerdict
 from holdfast.scenario.fault_injection import Injector
 from holdfast.web import read_back
 from support.tests.controls.control import fake
+from support.tests.journeys.closed_loop import IN_FLIGHT
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
 from support.tests.journeys.shop import Asked, Told, moved
 
@@ -65,6 +67,14 @@ def test_a_sound_shop_is_clean_and_a_loss_is_found_even_after_sessions_have_ende
     lab.shop.sessions.clear()
     assert wrong(scenario.ledger()) == {"lost": ["writes-000002"]}
     assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_attempts_do_not_pile_up_before_a_shop_that_is_slower_than_their_rate(lab: Lab) -> None:
+    scenario = going(lab, API)
+    meanwhile(lab, scenario, lambda _: time.sleep(0.1))
+    attempts = scenario.world.traffic.stop().attempts()
+    assert max(sum(other.start <= one.start < other.end for other in attempts) for one in attempts) <= IN_FLIGHT
+    assert scenario.errors() == set()
 
 
 @pytest.mark.parametrize("kind", ["token", "forms", "list"])
