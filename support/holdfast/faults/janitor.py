@@ -17,7 +17,7 @@ _NAME = "holdfast-janitor"
 _POLL_FAILED = "could not look: "  # as the agent logs it
 _PACKAGES = ("websocket-client",)  # runs commands in containers
 WORKLOAD = Workload(
-    "deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent.py", "janitor-agent", _PACKAGES
+    "deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent", "janitor-agent", _PACKAGES
 )
 
 

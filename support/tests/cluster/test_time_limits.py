@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.clients.http import IngressClient
-from holdfast.faults import janitor_agent
+from holdfast.faults.janitor_agent import api as janitor_api
 from holdfast.kube import Cluster, Unreachable
 from support.tests.fakes.small_api import SmallApi, small_api
 
@@ -55,9 +55,9 @@ def test_a_page_without_end_is_given_up(api: SmallApi) -> None:
 def test_the_janitor_gives_up_a_command_that_goes_on_talking(
     api: SmallApi, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(janitor_agent, "COMMAND_S", 0.3)
+    monkeypatch.setattr(janitor_api, "COMMAND_S", 0.3)
     (tmp_path / "token").write_text("good")
     api.command = (time.sleep(0.01) or frame for frame in itertools.repeat((1, b"still here")))  # type: ignore[func-returns-value]
     with soon():
-        told = janitor_agent.HttpApi(api.url, tmp_path).command("shop", "db-0", "postgres", ["sh"])
+        told = janitor_api.HttpApi(api.url, tmp_path).command("shop", "db-0", "postgres", ["sh"])
     assert told == "db-0: the command did not end"

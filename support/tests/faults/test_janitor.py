@@ -16,7 +16,8 @@ from urllib.error import HTTPError
 import pytest
 
 from holdfast.faults.intents import ByItself, ByPatch, ByPlatform, InContainer, Intent, Remedy
-from holdfast.faults.janitor_agent import HttpApi, Janitor
+from holdfast.faults.janitor_agent.api import HttpApi
+from holdfast.faults.janitor_agent.polling import Janitor
 
 START = datetime(2026, 1, 1, tzinfo=UTC)
 BACK = ByPatch("shop", "deployments", "till", "uid-1", [{"op": "replace", "path": "/spec/template", "value": {"a": 1}}])

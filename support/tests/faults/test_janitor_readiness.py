@@ -14,7 +14,9 @@ import pytest
 import yaml
 
 from holdfast.faults import janitor
-from holdfast.faults.janitor_agent import FRESH_S, READY_PORT, HttpApi, Janitor, Readiness, api_server
+from holdfast.faults.janitor_agent.api import HttpApi, api_server
+from holdfast.faults.janitor_agent.polling import Janitor
+from holdfast.faults.janitor_agent.readiness import FRESH_S, READY_PORT, Readiness
 from holdfast.observer.install import NotInstalled, Workload
 from support.tests.controls.control import fake
 from support.tests.fakes.certificates import issue, served

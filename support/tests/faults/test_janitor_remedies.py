@@ -11,9 +11,10 @@ from typing import Any
 import pytest
 
 from holdfast.base.hosts import with_port
-from holdfast.faults import janitor_agent
 from holdfast.faults.intents import ByDeletion
-from holdfast.faults.janitor_agent import HttpApi, Janitor
+from holdfast.faults.janitor_agent import polling
+from holdfast.faults.janitor_agent.api import HttpApi
+from holdfast.faults.janitor_agent.polling import Janitor
 from support.tests.fakes.certificates import served
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.fakes.observers_fakes import LOOPBACKS, NOBODY
@@ -86,13 +87,13 @@ def test_an_observer_is_stopped_at_its_own_address(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi, host: str
 ) -> None:
     with real_agent(tmp_path, host) as port:
-        monkeypatch.setattr(janitor_agent, "OBSERVER_PORT", port)
+        monkeypatch.setattr(polling, "OBSERVER_PORT", port)
         assert "observer-1 makes no further attempts" in look(dead_run(host, unreaching))
 
 
 def test_the_token_goes_to_the_api_server_alone(monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi) -> None:
     with served(Listener, None) as port:
-        monkeypatch.setattr(janitor_agent, "OBSERVER_PORT", port)
+        monkeypatch.setattr(polling, "OBSERVER_PORT", port)
         look(dead_run("127.0.0.1", unreaching))
     proxied = f"/api/v1/namespaces/holdfast/pods/observer-1:{port}/proxy/stop"
     assert Listener.tokens == {proxied: "Bearer secret", "/stop": None}
@@ -101,7 +102,7 @@ def test_the_token_goes_to_the_api_server_alone(monkeypatch: pytest.MonkeyPatch,
 def test_an_observer_that_neither_way_reaches_is_not_counted_as_told(
     monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi
 ) -> None:
-    monkeypatch.setattr(janitor_agent, "OBSERVER_PORT", NOBODY)
+    monkeypatch.setattr(polling, "OBSERVER_PORT", NOBODY)
     told = look(dead_run("127.0.0.1", unreaching))
     assert f"observer-1 could not be told: http://{with_port('127.0.0.1', NOBODY)}/stop" in told
 

@@ -61,4 +61,4 @@ def test_the_observer_signs_in_to_a_database(tmp_path: Path) -> None:
 
 
 def test_the_janitor_finds_its_package(tmp_path: Path) -> None:
-    alone(janitor.WORKLOAD, tmp_path / "agent", "-c", "import agent.janitor_agent")
+    alone(janitor.WORKLOAD, tmp_path / "janitor_agent", "-c", "import janitor_agent.__main__")

@@ -53,9 +53,9 @@ spec:
         - name: janitor
           image: holdfast/observer:1
           imagePullPolicy: IfNotPresent
-          command: [python3, /opt/agent/janitor_agent.py]
+          command: [python3, -m, janitor_agent]
           env:
-            - {name: PYTHONPATH, value: /opt/agent/packages.zip}
+            - {name: PYTHONPATH, value: "/opt/agent:/opt/agent/janitor_agent/packages.zip"}
             - {name: PYTHONDONTWRITEBYTECODE, value: "1"}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           # Passes only while its last look at the API server has succeeded.
@@ -65,6 +65,6 @@ spec:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
-          volumeMounts: [{name: agent, mountPath: /opt/agent, readOnly: true}]
+          volumeMounts: [{name: agent, mountPath: /opt/agent/janitor_agent, readOnly: true}]
       volumes:
         - {name: agent, configMap: {name: janitor-agent}}

@@ -1,0 +1,90 @@
+"""Reverts one intent."""
+
+from __future__ import annotations
+
+import json
+import urllib.error
+import urllib.request
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from .api import Api, Json, is_ready
+
+PLATFORM_S = 60.0  # how long to keep an unreachable observer's run, or the overdue intent of an unreadable node
+
+
+@dataclass(frozen=True)
+class Reverter:
+    """Applies the remedies that intents name."""
+
+    api: Api
+    namespace: str
+    say: Callable[[str], None]
+
+    def revert(self, intent: Json, why: str, left: float, noticed: bool) -> None:
+        """Applies the remedies of an intent, and deletes it when all have succeeded."""
+        data, name = intent.get("data", {}), intent["metadata"]["name"]
+        problems = []
+        for remedy in json.loads(data.get("revert", "[]")):
+            if remedy["by"] == "command":
+                problems.append(self._command(remedy))
+            elif remedy["by"] == "platform" and not self._is_over(remedy["machine"], left, noticed):
+                return  # the platform has armed the end itself; the record stays until the node is back
+            elif remedy["by"] == "patch":
+                problems.append(self._patch(remedy))
+            elif remedy["by"] == "deletion":
+                problems.append(self._delete(remedy))
+            elif remedy["by"] == "job":  # its pod ends the fault as it stops
+                self.delete_job(remedy["name"])
+                problems.append("")
+        what = f"{name}: {data.get('kind')} at {data.get('target')}, {why}"
+        failed = [problem for problem in problems if problem]
+        if failed:
+            self.say(f"{what}: not reverted, will be tried again: {'; '.join(failed)}")
+            return
+        self.api.delete(f"/api/v1/namespaces/{self.namespace}/configmaps/{name}")
+        self.say(f"{what}: {'reverted' if problems else 'nothing to revert, intent deleted'}")
+
+    def _command(self, remedy: Mapping[str, Any]) -> str:
+        pod = self.api.get(f"/api/v1/namespaces/{remedy['namespace']}/pods/{remedy['pod']}")
+        if remedy["uid"] and (pod is None or pod["metadata"]["uid"] != remedy["uid"]):
+            return ""  # replaced meanwhile: what was broken in it is gone with it
+        if pod is None:
+            return f"{remedy['pod']} is away"  # what is to be reverted is not: its successor will be asked
+        return self.api.command(remedy["namespace"], remedy["pod"], remedy["container"], remedy["command"])
+
+    def _is_over(self, machine: str, left: float, noticed: bool) -> bool:
+        """Whether the node is Ready, and enough time has passed for Kubernetes to have noticed an outage.
+
+        A node that stays down keeps its intent, for `holdfast halt` and the next run. If nodes cannot be read, only
+        time decides.
+        """
+        ready = self._is_ready(machine)
+        return left <= -PLATFORM_S if ready is None else ready and noticed
+
+    def _is_ready(self, machine: str) -> bool | None:
+        """None when that is not known."""
+        try:
+            node = self.api.get(f"/api/v1/nodes/{machine}")
+        except urllib.error.HTTPError:  # RBAC forbids reading nodes
+            return None
+        return is_ready(node) if node else None
+
+    def _patch(self, remedy: Mapping[str, Any]) -> str:
+        found = self.api.get(remedy["path"])
+        if found is None or found["metadata"]["uid"] != remedy["uid"]:
+            return ""  # another object of that name: it was never changed
+        return self.api.patch(remedy["path"], remedy["patch"])
+
+    def _delete(self, remedy: Mapping[str, Any]) -> str:
+        """Done only when a later poll finds none: a controller may make another before it knows of the patch."""
+        path = f"/api/v1/namespaces/{remedy['namespace']}/pods"
+        names = [pod["metadata"]["name"] for pod in self.api.list(path, remedy["labels"])[0]]
+        for name in names:
+            self.api.delete(f"{path}/{name}")
+        return f"{', '.join(names)} must be gone" if names else ""
+
+    def delete_job(self, name: str) -> None:
+        """Deletes one of holdfast's Jobs with its pods."""
+        self.api.delete(f"/apis/batch/v1/namespaces/{self.namespace}/jobs/{name}?propagationPolicy=Background")
