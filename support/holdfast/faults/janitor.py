@@ -29,11 +29,11 @@ def ensure(
     *,
     machines: bool = False,
     released: Collection[str] = (),
-) -> None:
+) -> str:
     """Installs or updates the janitor, gives it its narrow role in the system's namespace, waits until it is ready.
 
     `machines`: node faults are possible, so it may also read nodes. `released`: the kinds that may be rolled out.
-    Raises NotInstalled when it does not become ready, ApiError when the cluster refuses.
+    Returns its name. Raises NotInstalled when it does not become ready, ApiError when the cluster refuses.
     """
     try:
         WORKLOAD.ensure(cluster, source, within)
@@ -47,6 +47,7 @@ def ensure(
     for body in [*_role(system_namespace, released), *(_node_reader() if machines else [])]:
         if not _there(cluster, body):
             cluster.apply(body)
+    return WORKLOAD.name
 
 
 def _poll_error(cluster: Cluster) -> str:

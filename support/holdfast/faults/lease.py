@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import JANITOR, NAMESPACE, OLD_JANITOR, USER
 
 LABEL = "holdfast.dev/run-lease"
 _HALTED = "holdfast.dev/halted"  # annotation by which a run is told to stop
@@ -34,13 +34,17 @@ class RunLease:
         self._ended = threading.Event()
         self._thread: threading.Thread | None = None
 
-    def acquire(self) -> None:
-        """Takes the cluster for this run and keeps renewing. Raises Refusal IN_THE_WAY when another run lives."""
+    def acquire(self, janitor: str = OLD_JANITOR, namespace: str = "") -> None:
+        """Takes the cluster for this run and keeps renewing. Raises Refusal IN_THE_WAY when another run lives.
+
+        The Lease names the `janitor` that reverts the run's faults, and each `namespace` that they hit.
+        """
         silent = self.refuse_beside_another()
+        notes = {JANITOR: janitor} | ({f"{USER}{namespace}": ""} if namespace else {})
         try:
-            self._cluster.create("leases", self._body(), NAMESPACE)
-        except Conflict:
-            self._renew()  # left by an earlier start of the same run
+            self._cluster.create("leases", self._body(notes), NAMESPACE)
+        except Conflict:  # made for another profile of the same run, or by an earlier start of it
+            self._renew(metadata={"annotations": notes})
         first = self._first(silent)
         if first != self._name:  # two runs started at once: the older Lease stays
             self.release()
@@ -112,8 +116,9 @@ class RunLease:
                 if refused == _REFUSED or error.status == 404:  # 404: the janitor has removed it
                     self._lost = _lost(error)
 
-    def _renew(self) -> None:
-        self._read(self._cluster.patch("leases", self._name, {"spec": {"renewTime": self._now()}}, NAMESPACE))
+    def _renew(self, **more: Json) -> None:
+        change = {"spec": {"renewTime": self._now()}, **more}
+        self._read(self._cluster.patch("leases", self._name, change, NAMESPACE))
 
     def _read(self, lease: Json) -> None:
         if _HALTED in lease.get("metadata", {}).get("annotations", {}):
@@ -123,19 +128,26 @@ class RunLease:
     def _now(self) -> str:
         return self._cluster.now().isoformat(timespec="microseconds")
 
-    def _body(self) -> Json:
+    def _body(self, notes: Json) -> Json:
         return {
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
-            "metadata": {"name": self._name, "namespace": NAMESPACE, "labels": {LABEL: "true"}},
+            "metadata": {"name": self._name, "namespace": NAMESPACE, "labels": {LABEL: "true"}, "annotations": notes},
             "spec": {"holderIdentity": self.run, "leaseDurationSeconds": DURATION_S, "renewTime": self._now()},
         }
 
 
-def stop_runs(cluster: Cluster) -> list[str]:
-    """Annotates every run's Lease so that the run stops within seconds; returns a line for each."""
+def janitor_of(lease: Json) -> str:
+    """The Deployment that reverts the faults of a Lease's run."""
+    return str((lease["metadata"].get("annotations") or {}).get(JANITOR, OLD_JANITOR))
+
+
+def stop_runs(cluster: Cluster, only: Collection[str] | None = None) -> list[str]:
+    """Annotates the Leases of these runs, or of all, so that they stop within seconds; returns a line for each."""
     told = []
     for name in sorted(RunLease(cluster, "").leases()):
+        if only is not None and name.removeprefix("run-") not in only:
+            continue
         try:
             cluster.patch("leases", name, {"metadata": {"annotations": {_HALTED: "true"}}}, NAMESPACE)
             told.append(f"run {name.removeprefix('run-')} stops, if it still lives")

@@ -44,6 +44,10 @@ class Cluster:
         transport, name = open_transport(kubeconfig, context, within)
         return cls(transport, name, transport.server)
 
+    def unrecorded(self) -> Cluster:
+        """The same connection for bookkeeping, which is no part of `mutations`."""
+        return Cluster(self._transport, self.context, self.server)
+
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
         """One object; NotFound when it does not exist."""
         return self._json("GET", kind_of(kind).path(namespace, name))

@@ -25,6 +25,10 @@ from holdfast.profiles.observer import OWN_IMAGE, Source
 from holdfast.profiles.stores import KINDS
 
 NAMESPACE = "holdfast"
+MANAGED = {"app.kubernetes.io/managed-by": "holdfast"}
+USER = "users.holdfast.dev/"  # before a profile's namespace: the annotation on what that profile uses
+JANITOR = "holdfast.dev/janitor"  # on a run's Lease: the annotation that names its janitor
+OLD_JANITOR = "janitor"  # the only one of earlier releases
 # What the strictest namespaces demand of each pod, and of each of its containers (Pod Security Standard "restricted").
 RESTRICTED_POD: Json = Source().security()
 RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}

@@ -22,6 +22,7 @@ from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.observer.install import NAMESPACE, Workload
 from holdfast.observer.plan import ProbePlan
 from holdfast.observer.run import ObserverError, ProbeRun
+from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 
 __all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "SqlAnswer"]
@@ -87,8 +88,9 @@ class SqlAnswer:
 class Observer:
     """The agents in one cluster. Thread-safe; never retries."""
 
-    def __init__(self, cluster: Cluster, run: str = "run") -> None:
-        self._cluster, self._run = cluster, run
+    def __init__(self, cluster: Cluster, run: str = "run", profiles: Collection[Profile] = ()) -> None:
+        self._cluster, self._run, self._profiles = cluster, run, profiles
+        self.avoided: Collection[str] = ()  # nodes that the scenario may drain: they observe only if no other can
         self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
         self._forwarded = False  # whether the agents are reached by port-forward
 
@@ -246,7 +248,7 @@ class Observer:
         return Agent(self._cluster, wanted, pods[wanted], forwarded=self._forwarded)
 
     def _in_order(self, machines: Collection[str]) -> list[str]:
-        return sorted(machines, key=lambda node: (node not in self._control_plane, node))
+        return sorted(machines, key=lambda node: (node in self.avoided, node not in self._control_plane, node))
 
     @cached_property
     def _control_plane(self) -> set[str]:
