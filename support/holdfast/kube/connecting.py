@@ -8,6 +8,7 @@ import threading
 from collections.abc import Sequence
 from pathlib import Path
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube.authentication import SignIn
 from holdfast.kube.causes import refusal_for
 from holdfast.kube.errors import ApiError, Forbidden
@@ -16,6 +17,7 @@ from holdfast.kube.kubeconfig import Access, read
 from holdfast.kube.transport import ApiTransport
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+_IMPERSONATION = ("as", "as-groups", "as-uid", "as-user-extra")
 
 
 def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, within: float) -> tuple[ApiTransport, str]:
@@ -25,6 +27,7 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     Raises Refusal: no configuration, no such context, no way there, credentials not accepted.
     """
     access = _read(kubeconfig, context)
+    _refuse_impersonation(access)
     sign_in = SignIn(access)
     transport = ApiTransport(access, sign_in)
     outcome: list[Exception | None] = []
@@ -42,6 +45,16 @@ def _read(kubeconfig: Path | Sequence[Path], context: str | None) -> Access:
     if not kubeconfig:  # the account of the pod in which this runs
         return _in_cluster()
     return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).access(context or "")
+
+
+def _refuse_impersonation(access: Access) -> None:
+    """No call sends these, so it would be made with all the rights that the context is meant to narrow."""
+    if keys := [f"`{key}`" for key in _IMPERSONATION if access.user.get(key)]:
+        raise Refusal(
+            f'The context "{access.context}" impersonates somebody ({", ".join(keys)}), which holdfast cannot do.',
+            "Choose a context with that account's own credentials, such as a token from `kubectl create token`.",
+            ExitCode.WRONG_CONTEXT,
+        )
 
 
 def _in_cluster() -> Access:

@@ -38,6 +38,19 @@ def refusal(kubeconfig: Path, within: float = 4.0) -> Refusal:
     return told.value
 
 
+@pytest.mark.parametrize(
+    "narrowing",
+    [{"as": "viewer"}, {"as-groups": ["viewers"]}, {"as-uid": "7"}, {"as-user-extra": {"scopes": ["view"]}}],
+)
+def test_a_context_that_impersonates_is_refused_before_any_call(api: SmallApi, tmp_path: Path, narrowing: Any) -> None:
+    (key,) = narrowing
+    told = refusal(api.write_kubeconfig(tmp_path, GOOD | narrowing))
+    assert (f"impersonates somebody (`{key}`)" in str(told), told.exit_code) == (True, ExitCode.WRONG_CONTEXT)
+    assert not api.seen
+    Cluster.connect(api.write_kubeconfig(tmp_path, GOOD | {key: type(narrowing[key])()}), None, 60)
+    assert api.seen
+
+
 def free_port() -> int:
     with socket.create_server(("127.0.0.1", 0)) as line:
         return int(line.getsockname()[1])
