@@ -27,6 +27,9 @@ ANSWER_S = 2.0  # that a page or Prometheus has for its answer
 _HEDGE_S = 0.5  # without an answer, after which the observers of other nodes are asked, too
 _OTHERS = 2
 _TOLD = 200  # characters of an error, or of the labels of a series
+# Thanos and a VictoriaMetrics cluster otherwise answer "success" from those of their stores that they reach.
+_WHOLE = "&partial_response=false&deny_partial_response=1"
+_HINT = "PromQL info"  # of a query's style; Prometheus 2 sends these among the warnings
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +86,10 @@ class StopConditions:
     def _read(self, name: str) -> Reading:
         condition = self._conditions[name]
         try:
-            answer = self._ask(self._questions[name])
+            answer = self._ask(question := self._questions[name])
+            if answer.status == 400 and "partial_response" in answer.text:  # a server that refuses unknown parameters
+                question["url"] = question["url"].removesuffix(_WHOLE)
+                answer = self._ask(question)
             return _of_query(name, condition, answer) if condition.query else _of_page(name, condition, answer)
         except Exception as error:
             return _unreadable(name, f"{condition.url}: {error}")
@@ -124,7 +130,7 @@ class StopConditions:
         url, headers = parts.geturl(), {"accept": "*/*", **condition.headers}
         if condition.query:
             asked = urlencode({"query": condition.query, "timeout": f"{self._answer_s:g}"})
-            url = f"{url.rstrip('/')}/api/v1/query?{asked}"
+            url = f"{url.rstrip('/')}/api/v1/query?{asked}{_WHOLE}"
         if condition.token:
             headers["authorization"] = f"Bearer {self._credential(condition.token)}"
         if condition.user:
@@ -196,6 +202,10 @@ def _series(answer: HttpAnswer) -> list[tuple[str, float]]:
     if answer.status != 200 or not isinstance(body, dict) or not isinstance(data := body.get("data"), dict):
         remedy = "name a `token`, or `user` and `password`, that it accepts" if answer.status in (401, 403) else ""
         raise Unknown(f"status {answer.status}, and no result of a query; {remedy or 'is this Prometheus?'}")
+    if body.get("isPartial"):  # VictoriaMetrics
+        raise Unknown("the answer is partial: some storage nodes are missing")
+    if warnings := [str(one) for one in body.get("warnings") or () if not str(one).startswith(_HINT)]:
+        raise Unknown(f"the answer may be partial, since it has a warning: {warnings[0][:_TOLD]}")
     if (kind := data.get("resultType")) == "scalar":
         return [("", float(data["result"][1]))]
     if kind != "vector" or any("value" not in one for one in data["result"]):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import json
 import socket
 import threading
 from http.server import BaseHTTPRequestHandler
@@ -125,6 +126,33 @@ def test_pages_and_credentials(observer: Observer, path: str, more: dict[str, An
 def test_certificates_are_verified(observer: Observer, name: str, more: dict[str, Any], words: str) -> None:
     with served(Page, issue("site", AUTHORITY, [name]).context()) as port:
         assert words in told(read(observer, url=f"https://127.0.0.1:{port}/200", **more))
+
+
+@pytest.mark.parametrize(
+    ("more", "strict", "words"),
+    [
+        ({"warnings": ["receive series from store-1: rpc error"]}, False, "has a warning: receive series from store-1"),
+        ({"warnings": ["PromQL warning: encountered a mix of histograms and floats"]}, False, "may be partial"),
+        ({"isPartial": True}, False, "could not be read: http://metrics: the answer is partial"),
+        ({"isPartial": False, "warnings": ["PromQL info: metric might not be a counter"]}, False, "goes on"),
+        ({"infos": ["PromQL info: metric might not be a counter"]}, True, "goes on"),
+        ({"warnings": ["a store is missing"]}, True, "may be partial"),
+    ],
+)
+def test_a_partial_answer_is_no_reading(more: dict[str, Any], strict: bool, words: str) -> None:
+    """`strict`: the server refuses parameters that it does not know."""
+    asked = []
+
+    def http(question: dict[str, Any], _: float) -> HttpAnswer:
+        asked.append(question["url"])
+        if strict and "partial_response" in question["url"]:
+            return HttpAnswer(400, {}, 'Unknown name "partial_response"', 0.0, "")
+        data = {"resultType": "vector", "result": [{"metric": {}, "value": [1, "0"]}]}
+        return HttpAnswer(200, {}, json.dumps({"status": "success", "data": data, **more}), 0.0, "")
+
+    observer = MagicMock(agents=lambda: [MagicMock(http=http)])
+    assert words in told(read(observer, url="http://metrics", query="errors or vector(0)", above=1))
+    assert {"partial_response=false", "deny_partial_response=1"} <= {*asked[0].split("&")}
 
 
 def test_a_server_that_is_silent_or_gone_trips(observer: Observer) -> None:
