@@ -11,6 +11,7 @@ from kubernetes.utils.quantity import parse_quantity
 from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults.intents import InContainer, Remedy
+from holdfast.faults.node_agent.program import mounts
 from holdfast.faults.processes import ExecFault, Place, container_state
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube import Json
@@ -23,8 +24,6 @@ _FILLER = ".holdfast-full"  # in the volume's own folder; what does not fit into
 _COMMAND_S = 30.0  # seconds for one command; a gibibyte is reserved in milliseconds, the last blocks are written
 _BACK_S = 60.0  # timeout until a container that crashed on the full volume accepts exec again
 _NEXT_TO_NOTHING = 64 * 1024  # bytes: a block or two may be freed at any time, too little for any store
-# A volume may be somewhat larger than its claim, as some providers round up; one of another size is not the claim's.
-_ROUNDED_UP = 1.1
 
 # Sets the timer for the revert, allocates the space with fallocate, and fills the rest block by block.
 _FILL = f"""
@@ -40,6 +39,7 @@ done
 dd if=/dev/zero of="$1/{_FILLER}.rest" bs=4096 2> /dev/null || true
 """
 _GIVE_BACK = f'rm -f "$1/{_FILLER}" "$1/{_FILLER}.rest"'
+_MOUNTS = 'cd "$1" && pwd -P && cat /proc/self/mountinfo'
 _LOOK = f'df --output=size,avail --block-size=1 "$1" | tail -n 1; ls -A "$1" | grep -c -F {_FILLER} || true'
 
 
@@ -56,7 +56,7 @@ class _Space:
 class VolumeFull(ExecFault):
     """Fills the PVC that a container mounts at `folder`, for `seconds`.
 
-    Refused if the volume has no size limit of its own: that would fill the node's disk.
+    Refused unless the file system is the claim's alone: it could be the node's disk, or that of other volumes.
     """
 
     place: Place
@@ -71,16 +71,18 @@ class VolumeFull(ExecFault):
         return f"the volume at {self.folder} of {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pod is ready, its volume is a claimed one, has the size of the claim, and space is left."""
+        """The pod is ready, its volume is a claimed one with a file system of its own, and space is left."""
         container_state(cluster, self.place, must_be_ready=True)
-        self._claim = claim_at(cluster.get("pods", self.place.pod, self.place.namespace), self.place, self.folder)
+        pod = cluster.get("pods", self.place.pod, self.place.namespace)
+        self._claim = claim_at(pod, self.place, self.folder)
         space = self._space(cluster)
-        asked = claimed(cluster, self.place.namespace, self._claim)
-        if space.size > asked * _ROUNDED_UP:
+        point, _, mountinfo = self._run(cluster, _MOUNTS, self.folder).partition("\n")
+        found = mounts.parsed(mountinfo)
+        mount = next((one for one in reversed(found) if one.point == point), None)
+        if why := mounts.why_shared(mount, space.size, described(cluster, pod, self.place, self.folder), found):
             raise unsafe_target(
-                f"The volume {self._claim} has no size of its own ({space.size} bytes where {asked} are claimed): "
-                "filling it would fill the disk of its node.",
-                "Use a storage class whose volumes have a size.",
+                f"The volume {self._claim} {why}: filling it could fill the disk of its node or of others.",
+                "Use a storage class that gives each volume a disk of its own.",
             )
         if space.fillers:
             raise FaultFailed(f"{self.target} has files of an earlier fault")
@@ -149,6 +151,17 @@ def claimed(cluster: Cluster, namespace: str, claim: str) -> int:
     """The capacity of a PVC in bytes."""
     capacity = cluster.get("persistentvolumeclaims", claim, namespace).get("status", {}).get("capacity", {})
     return int(parse_quantity(capacity.get("storage", "0")))  # type: ignore[no-untyped-call]
+
+
+def described(cluster: Cluster, pod: Json, place: Place, folder: str) -> Json:
+    """The claim at a folder, as `mounts.why_shared` wants it. Raises Refusal if there is none."""
+    claim, claims = claim_at(pod, place, folder), claims_of(pod)
+    container = next(one for one in pod["spec"]["containers"] if one["name"] == place.container)
+    own = {one["mountPath"].rstrip("/"): one for one in container["volumeMounts"] if claims.get(one["name"]) == claim}
+    mount = own[folder.rstrip("/")]
+    sub_path = mount.get("subPath") or mount.get("subPathExpr") or ""
+    size = claimed(cluster, place.namespace, claim)
+    return {"folder": folder, "claimed": size, "sub_path": sub_path, "folders": list(own)}
 
 
 def _read(told: str) -> _Space:

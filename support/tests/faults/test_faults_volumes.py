@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import subprocess
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import InContainer, read_all
+from holdfast.faults.node_agent.program import mounts
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.volumes import VolumeFull, lacking
@@ -21,12 +23,19 @@ from support.tests.faults.test_faults_runner import OnPlatform, runner
 
 GIB = 1 << 30
 FOLDER = "/data"
+OWN = "8:16 / /data rw - ext4 /dev/sdb rw"  # as in mountinfo, after the ids
+OF_EVERY_POD = (
+    "0:50 / / rw - overlay overlay rw",
+    "8:1 /var/lib/kubelet/pods/a/etc-hosts /etc/hosts rw - ext4 /dev/sda1 rw",
+)
+SECOND = {"name": "data", "mountPath": "/wal", "subPath": "wal"}  # another mount of the same claim
 
 
 class Disk:
     """A volume in memory, and what the commands of the fault do to it."""
 
-    def __init__(self, size: int = GIB, *, takes: bool = True) -> None:
+    def __init__(self, size: int = GIB, *, takes: bool = True, lines: Sequence[str] = (OWN,)) -> None:
+        self.mountinfo = "".join(f"{number} 1 {line}\n" for number, line in enumerate((*OF_EVERY_POD, *lines)))
         self.size, self.free, self.full, self.takes, self.away = size, size // 2, False, takes, False
 
     def answer(self, pod: str, command: Sequence[str]) -> ExecResult:
@@ -34,6 +43,8 @@ class Disk:
         assert command[4] == FOLDER
         if self.away:
             return ExecResult("", "the container is not there", 137)
+        if "mountinfo" in script:
+            return ExecResult(f"{FOLDER}\n{self.mountinfo}", "", 0)
         if "fallocate" in script:
             self.full = self.takes
         elif script.startswith("rm "):
@@ -41,12 +52,12 @@ class Disk:
         return ExecResult(f"{self.size} {0 if self.full else self.free}\n{2 if self.full else 0}\n", "", 0)
 
 
-def with_volume(disk: Disk, claim: str | None = "data-db-0") -> FakeCluster:
+def with_volume(disk: Disk, claim: str | None = "data-db-0", **mount: str) -> FakeCluster:
     cluster = shop()
     pod: dict[str, Any] = ready_pod("db-0")
     volume: dict[str, Any] = {"persistentVolumeClaim": {"claimName": claim}} if claim else {"emptyDir": {}}
-    mounts = [{"name": "tmp", "mountPath": "/tmp"}, {"name": "data", "mountPath": FOLDER}]
-    containers = [{"name": "other"}, {"name": "postgres", "volumeMounts": mounts}]
+    mounted = [{"name": "tmp", "mountPath": "/tmp"}, {"name": "data", "mountPath": FOLDER, **mount}, SECOND]
+    containers = [{"name": "other"}, {"name": "postgres", "volumeMounts": mounted}]
     pod["spec"] = {"volumes": [{"name": "tmp", "emptyDir": {}}, {"name": "data"} | volume], "containers": containers}
     cluster.put("pods", pod, "shop")
     status = {"capacity": {"storage": "1Gi"}}
@@ -75,13 +86,60 @@ def test_a_volume_is_filled_and_its_space_given_back() -> None:
     assert not disk.full
 
 
-def test_a_volume_that_shares_the_disk_of_its_machine_is_never_filled() -> None:
-    disk = Disk(size=80 * GIB)
-    cluster = with_volume(disk)
-    with pytest.raises(Refusal, match="no size of its own"):
+@pytest.mark.parametrize(
+    ("lines", "mount"),
+    [
+        (["8:16 /pg /data rw shared:1 - xfs /dev/sdb rw"], {"subPath": "pg/"}),
+        (["8:16 /of\\040pods/db-0 /data rw - ext4 /dev/sdb rw"], {"subPathExpr": "of pods/$(POD_NAME)"}),
+        ([OWN, "8:16 /wal /wal rw - ext4 /dev/sdb rw"], {}),
+    ],
+)
+def test_a_sub_path_of_the_claims_own_disk_is_filled(lines: list[str], mount: dict[str, str]) -> None:
+    disk = Disk(size=GIB * 9 // 10, lines=lines)
+    runner(with_volume(disk, **mount)).inject(full())
+    assert disk.full
+
+
+@pytest.mark.parametrize(
+    ("size", "line", "mount", "why"),
+    [
+        (80 * GIB, OWN, {}, "no size of its own"),
+        (GIB * 4 // 5, OWN, {}, "no size of its own"),
+        (GIB * 9 // 10, "0:70 / /data rw - zfs pool/pvc-1 rw", {}, "no size of its own"),
+        (GIB, "8:16 /pvc-1 /data rw - ext4 /dev/sdb rw", {}, "only the directory /pvc-1 "),
+        (GIB, "8:16 /pvc-1/pg /data rw - ext4 /dev/sdb rw", {"subPath": "pg"}, "only the directory /pvc-1/pg "),
+        (GIB, "8:16 /pvc-1/db-0 /data rw - ext4 /dev/sdb rw", {"subPathExpr": "$(POD)"}, "only the directory"),
+        (GIB, "8:1 / /data rw - ext4 /dev/sda1 rw", {}, "same file system as /etc/hosts"),
+        (GIB, f"{OWN}\n9 1 8:16 /other /tmp rw - ext4 /dev/sdb rw", {}, "same file system as /tmp"),
+        (GIB, "0:70 / /data rw - nfs4 server:/export/pvc-1 rw", {}, "no local disk .nfs4"),
+        (GIB, "0:70 / /data rw - fuse.glusterfs server:all rw", {}, "no local disk"),
+        (GIB, "8:16 / /elsewhere rw - ext4 /dev/sdb rw", {}, "not among the container's mounts"),
+    ],
+)
+def test_a_volume_that_may_share_its_disk_is_never_filled(size: int, line: str, mount: Any, why: str) -> None:
+    disk = Disk(size, lines=[line])
+    cluster = with_volume(disk, **mount)
+    with pytest.raises(Refusal, match=why):
         runner(cluster).inject(full())
     assert not disk.full
     assert read_all(cluster.as_cluster()) == []
+
+
+@pytest.mark.parametrize(
+    ("points", "why"),
+    [
+        (["/kubelet/pods/a/volumes/kubernetes.io~csi/pv-1/mount", "/kubelet/pods/a/volume-subpaths/pv-1/db/0"], ""),
+        (["/mnt/disk", "/var/lib/containerd"], "is on the same file system as the node's /var/lib/containerd"),
+        (
+            [f"/kubelet/pods/{one}/volumes/kubernetes.io~local-volume/pv-{one}" for one in "12"],
+            "is on one file system with other volumes (pv-1, pv-2)",
+        ),
+    ],
+)
+def test_what_only_the_nodes_mounts_show(points: list[str], why: str) -> None:
+    (own,) = mounts.parsed(f"1 1 {OWN}")
+    node = [replace(own, point=point) for point in points]
+    assert mounts.why_shared(own, GIB, {"claimed": GIB, "sub_path": "", "folders": []}, [own], node) == why
 
 
 def test_what_is_no_claimed_volume_is_never_filled() -> None:

@@ -126,9 +126,22 @@ def test_a_full_ext4_volume_has_no_reserve_for_root_and_no_new_file(node: Node) 
     assert (volume(pod) / "old").read_text() == "kept\n"
 
 
-def test_a_volume_that_is_larger_than_its_claim_is_refused(node: Node) -> None:
-    pod = with_volume(node, claimed="3Mi")
-    with pytest.raises(Skipped, match=f"no size of its own .{4 * MIB} bytes where {3 * MIB} are claimed"):
+DISK = "mount -t tmpfs -o size=4m disk /mnt"
+
+
+@pytest.mark.parametrize(
+    ("mount", "claimed", "why"),
+    [
+        (DISK, 3, f"no size of its own .{4 * MIB} bytes where {3 * MIB} are claimed"),
+        (DISK, 5, "no size of its own"),
+        (f"{DISK}; mkdir /mnt/pvc-1; mount --bind /mnt/pvc-1 /mnt", 4, "only the directory /pvc-1 "),
+        (f"{DISK}; mkdir /mnt/theirs; mount --bind /mnt/theirs /srv", 4, "same file system as /srv"),
+    ],
+    ids=["larger", "smaller", "a directory", "shared"],
+)
+def test_a_volume_that_is_not_its_claims_alone_is_refused(node: Node, mount: str, claimed: int, why: str) -> None:
+    pod = with_volume(node, mount, f"{claimed}Mi")
+    with pytest.raises(Skipped, match=why):
         node.arm(filled(pod))
     assert not is_full(pod)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
@@ -11,7 +11,7 @@ from holdfast.faults.crashes.ephemeral import status_of
 from holdfast.faults.node_agent.fault import AgentFault
 from holdfast.faults.node_agent.program.network import API, DNS, KUBELET
 from holdfast.faults.processes import Place
-from holdfast.faults.volumes import claim_at, claimed
+from holdfast.faults.volumes import described
 from holdfast.kube import Cluster, Json
 
 Witness = str | tuple[str, int]  # a place that the fault keeps the pod from reaching
@@ -117,9 +117,8 @@ class VolumesFilled(AgentFault):
         return f"the volume at {self.folder} of {self.named}"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
-        claim = claim_at(pod, Place(self.namespace, pod["metadata"]["name"], self.container), self.folder)
-        size: Mapping[str, Any] = {"folder": self.folder, "claimed": claimed(cluster, self.namespace, claim)}
-        return _container_of(pod, self.container) | dict(size)
+        place = Place(self.namespace, pod["metadata"]["name"], self.container)
+        return _container_of(pod, self.container) | described(cluster, pod, place, self.folder)
 
 
 def _container_of(pod: Json, name: str) -> Json:

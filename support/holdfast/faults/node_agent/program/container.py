@@ -6,19 +6,19 @@ import contextlib
 import ctypes
 import errno
 import os
+import re
 import tempfile
 import time
 from collections.abc import Mapping
 from typing import IO, Any
 
-from holdfast.faults.node_agent.program import kernel
+from holdfast.faults.node_agent.program import kernel, mounts
 from holdfast.faults.node_agent.program.kernel import PROC, Impossible
 
 _SEIZE, _INTERRUPT, _DETACH, _ALL_CHILDREN = 0x4206, 0x4207, 17, 0x40000000
 _TRACED = "t"
 _STOP_S = 2.0  # until a thread has stopped; one that waits for a disk stops when that answers
 _BLOCK, _NEXT_TO_NOTHING = 4096, 64 * 1024  # bytes
-_ROUNDED_UP = 1.1  # a volume may be somewhat larger than its claim; one of another size is not the claim's
 _INVISIBLE = "none of its processes is visible on its node"
 
 
@@ -92,7 +92,7 @@ class Freezing:
 
 
 class Filling:
-    """A file without a name takes all space of the volume at `folder`, of which `claimed` bytes are claimed."""
+    """A file without a name takes all space of the volume at `folder`, if that is its claim's alone."""
 
     def __init__(self, _: str, plan: Mapping[str, Any]) -> None:
         self._plan = plan
@@ -103,10 +103,11 @@ class Filling:
             raise Impossible(_INVISIBLE)
         folder = os.open(f"{PROC}/{pids[0]}/root{self._plan['folder']}", os.O_RDONLY | os.O_DIRECTORY)
         try:
-            space, claimed = os.fstatvfs(folder), self._plan["claimed"]
-            if (size := space.f_blocks * space.f_frsize) > claimed * _ROUNDED_UP:
-                sizes = f"{size} bytes where {claimed} are claimed"
-                raise Impossible(f"its volume has no size of its own ({sizes}): filling it would fill the node's disk")
+            space, ids = os.fstatvfs(folder), re.findall(r"mnt_id:\s*(\d+)", kernel.read("self", f"fdinfo/{folder}"))
+            container, node = (mounts.parsed(kernel.read(pid, "mountinfo")) for pid in (pids[0], 1))
+            mount = next((one for one in container if one.id in ids), None)
+            if why := mounts.why_shared(mount, space.f_blocks * space.f_frsize, self._plan, container, node):
+                raise Impossible(f"its volume {why}: filling it could fill the disk of the node or of others")
             self._file = tempfile.TemporaryFile(dir=f"{PROC}/self/fd/{folder}")  # noqa: SIM115 (until the end)
         finally:
             os.close(folder)
