@@ -42,12 +42,14 @@ def refusal(kubeconfig: Path, within: float = 4.0) -> Refusal:
     "narrowing",
     [{"as": "viewer"}, {"as-groups": ["viewers"]}, {"as-uid": "7"}, {"as-user-extra": {"scopes": ["view"]}}],
 )
+@pytest.mark.filterwarnings("ignore::urllib3.exceptions.InsecureRequestWarning")
 def test_a_context_that_impersonates_is_refused_before_any_call(api: SmallApi, tmp_path: Path, narrowing: Any) -> None:
     (key,) = narrowing
-    told = refusal(api.write_kubeconfig(tmp_path, GOOD | narrowing))
+    trust = {"insecure-skip-tls-verify": True}
+    told = refusal(api.write_kubeconfig(tmp_path, GOOD | narrowing, **trust))
     assert (f"impersonates somebody (`{key}`)" in str(told), told.exit_code) == (True, ExitCode.WRONG_CONTEXT)
     assert not api.seen
-    Cluster.connect(api.write_kubeconfig(tmp_path, GOOD | {key: type(narrowing[key])()}), None, 60)
+    Cluster.connect(api.write_kubeconfig(tmp_path, GOOD | {key: type(narrowing[key])()}, **trust), None, 60)
     assert api.seen
 
 
