@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import errno
 import os
 import subprocess
@@ -72,22 +71,9 @@ def _halt(_: argparse.Namespace) -> int:
 
 
 def _rights(options: argparse.Namespace) -> int:
-    from holdfast.clusters import choice
-    from holdfast.profiles import USUAL, load_profile, profile_names
-    from holdfast.runner import rbac
+    from holdfast.runner.rights_command import print_rights
 
-    known = rbac.uses()
-    unknown = [use for use in options.use if use not in known]
-    if unknown:
-        raise Refusal(f"Rights have no use {unknown[0]!r}.", f"Known: {', '.join(known)}.", ExitCode.USAGE)
-    chosen, machines = [use for use in known if use in (rbac.ALWAYS, *options.use)], True
-    with contextlib.suppress(Refusal):  # a profile can be checked before there is any cluster
-        machines = choice.chosen().platform.node_faults is not None
-    needed = []
-    for profile in map(load_profile, profile_names() or [USUAL]):
-        needed.append((profile, chosen if options.use else rbac.uses_promised(profile, machines=machines)))
-    sys.stdout.write(f"---\n{rbac.manifest(needed, options.user)}")
-    return ExitCode.OK
+    return print_rights(options.use, options.user)
 
 
 def _discovered(namespace: str, say: Callable[[str], object]) -> str:

@@ -6,12 +6,13 @@ Everything created for them is owned by one temporary namespace, so Kubernetes g
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
 from hamcrest import equal_to
 
+from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden
@@ -47,9 +48,12 @@ class ProbePods:
     _owner: Json = field(default_factory=dict)  # their namespace, once it is made
 
     def namespace(self) -> str:
-        """The temporary namespace, created on first use."""
+        """The temporary namespace, created on first use. Raises Skipped when the account may not."""
         name = f"holdfast-strangers-{self._mark}"
         if not self._owner:
+            if not self.cluster.allowed("create", "namespaces"):
+                remedy = "`holdfast rights fences` prints the roles if the profile has `allow: {namespaces: ...}`"
+                raise Skipped(f"this account may not create namespaces: {remedy}")
             self.clean_up("remove the strangers' namespace", lambda: self.cluster.delete("namespaces", name))
             labels = {"app.kubernetes.io/managed-by": "holdfast", "holdfast.dev/run": self.run, _MARK: "home"}
             kind = {"apiVersion": "v1", "kind": "Namespace"}
@@ -118,8 +122,8 @@ class ProbePods:
         return self.cluster.get("pods", one.name, one.namespace)
 
 
-def remove_left(cluster: Cluster, older_than: float = LIFE_S) -> list[str]:
-    """Deletes probe namespaces that killed runs left, if old enough; returns a line for each.
+def remove_left(cluster: Cluster, older_than: float = LIFE_S, runs: Collection[str] | None = None) -> list[str]:
+    """Deletes probe namespaces that killed runs left, if old enough and of these `runs`; returns a line for each.
 
     Does nothing if the account may not list namespaces: it cannot have created any.
     """
@@ -132,6 +136,7 @@ def remove_left(cluster: Cluster, older_than: float = LIFE_S) -> list[str]:
         one
         for one in found
         if "deletionTimestamp" not in one
+        and (runs is None or one["labels"]["holdfast.dev/run"] in runs)
         and (now - datetime.fromisoformat(one["creationTimestamp"])).total_seconds() >= older_than
     ]
     for one in left:
@@ -154,6 +159,7 @@ def _pod(source: Source) -> Json:
         "automountServiceAccountToken": False,
         "enableServiceLinks": False,
         "restartPolicy": "Never",
+        "nodeSelector": {"kubernetes.io/os": "linux"},
         "terminationGracePeriodSeconds": 0,
         "activeDeadlineSeconds": LIFE_S,
         "dnsConfig": {"options": [{"name": "ndots", "value": "2"}, {"name": "timeout", "value": "1"}]},

@@ -98,7 +98,15 @@ class Allow(Section):
     """why a primary may be stopped although writes can be lost with it that were confirmed"""
     node_agent: str = ""
     """why a privileged pod may run on a node during a fault, to freeze a container or to drop a pod's packets"""
+    cordon: str = ""
+    """why a node may be cordoned, although operators then fail over other teams' databases; else drains are skipped"""
     drain: str = ""
-    """why a drain may evict the pods of other teams, too; without it only the profile's pods are evicted"""
+    """why a drain may evict the pods of other teams, too, and not only the profile's; it implies `cordon`"""
+    namespaces: str = ""
+    """why `holdfast rights` may print the cluster-wide permissions of scenarios that create temporary namespaces"""
 
     _are_consents = field_validator("*", mode="before")(consent)
+
+    @property
+    def cordons(self) -> bool:
+        return bool(self.cordon or self.drain)

@@ -22,7 +22,7 @@ from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedul
 from holdfast.profiles import Profile
 from holdfast.profiles.model import Workload
 from holdfast.profiles.stores import DATABASE, KINDS
-from holdfast.runner import netpol_preflight
+from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.tags import Tag
 from holdfast.scenario.installation import component_of
 
@@ -76,6 +76,7 @@ class Needs:
             "metrics": lambda: self._once("metrics", self._metrics),
             "ingress": self._ingress,
             "network_policies": self._network_policies,
+            "own.clusters": lambda: self._profile.lacking(word) or self._without_rights("clusters"),
             "sized_volumes": self._sized_volumes,
             "freezing": self._freezing,
             "growth": self._growth,
@@ -145,9 +146,12 @@ class Needs:
         return ""
 
     def _network_policies(self) -> str:
-        if told := self._profile.lacking("network_policies"):
+        if told := self._profile.lacking("network_policies") or self._without_rights("fences"):
             return told
         return netpol_preflight.lacking(self._cluster, self._run, self._profile.observer)
+
+    def _without_rights(self, use: str) -> str:
+        return self._once(use, lambda: rbac.why_not(self._cluster, self._profile, use))
 
     def _sized_volumes(self) -> str:
         """Without a ready pod to ask, nothing is lacking: the fault itself refuses a volume without a size."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -11,17 +11,18 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
-from holdfast.faults import drain
+from holdfast.faults import drain, janitor
 from holdfast.kube import Cluster
-from holdfast.kube.kinds import Json, kind_of
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
+from holdfast.runner import rbac_manifest
+from holdfast.runner.rbac_manifest import RIGHTS_FOR as RIGHTS_FOR
 from holdfast.runner.subjects import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")
 ALWAYS = "look"
-_WELCOME = ("metrics", "causes", "forwarding")  # always granted, and demanded only where a scenario needs it
+_WELCOME = ("metrics", "causes", "forwarding", "tidying")  # always granted, demanded only where a scenario needs it
 # Tags of scenarios -> the use of the table that they need beyond it.
 _USES = {
     "disruptive": "faults",
@@ -33,12 +34,11 @@ _USES = {
     "needs.node_network": "machines",
 }
 # Printed with `faults` and never demanded: an account without them skips only what needs them.
-_WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent")
-_PRIVILEGED = {"pod-security.kubernetes.io/enforce": "privileged"}
+_WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent", "uninstall")
+# These change things cluster-wide: printed only with `allow.namespaces`, and an account without them skips.
+IN_NAMESPACES = ("fences", "clusters")
+AGENT = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
 _SHOWN = 6  # permissions named in one error; an account that lacks more has no role at all
-_API = "rbac.authorization.k8s.io"
-_NAME = "holdfast-suite"  # of the roles
-_ACCOUNT = "suite"
 _WIDTH = 120  # columns of the printed manifest
 
 
@@ -90,7 +90,8 @@ def demand(cluster: Cluster, profile: Profile, chosen: Iterable[str]) -> None:
     """Raises Refusal MISSING_RIGHT, naming what the account may not, when it lacks a right of these uses."""
     if may_do_anything(cluster):
         return
-    missing = [str(right) for right in lacking(cluster, rights_of(profile, chosen))]
+    demanded = rights_of(profile, (use for use in chosen if use not in IN_NAMESPACES))
+    missing = [str(right) for right in lacking(cluster, demanded)]
     if missing:
         more = f" and {len(missing) - _SHOWN} more" if len(missing) > _SHOWN else ""
         raise Refusal(
@@ -100,25 +101,33 @@ def demand(cluster: Cluster, profile: Profile, chosen: Iterable[str]) -> None:
         )
 
 
-def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "") -> str:
+def why_not(cluster: Cluster, profile: Profile, use: str) -> str:
+    """Why the scenarios of a use that needs `allow.namespaces` are skipped; empty when the account may all of it."""
+    if may_do_anything(cluster):
+        return ""
+    allowing = profile.model_copy(update={"allow": profile.allow.model_copy(update={"namespaces": "asked"})})
+    if not (missing := lacking(cluster, rights_of(allowing, [use]))):
+        return ""
+    consent = "" if profile.allow.namespaces else " if the profile has `allow: {namespaces: ...}`"
+    return f"this account may not {missing[0]} in the whole cluster: `holdfast rights` prints the roles{consent}"
+
+
+def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "", *, privileged: bool = False) -> str:
     """The suite's namespace and roles with exactly the rights of these profiles and uses, as YAML for `kubectl apply`.
 
-    They are given to `user`, or else to an account of the cluster made for the suite.
+    They are given to `user`, or else to an account of the cluster made for the suite. `privileged`: the namespace
+    admits privileged pods although none of these profiles needs that.
     """
-    account = {"kind": "ServiceAccount", "name": _ACCOUNT, "namespace": NAMESPACE}
-    subject = {"kind": "User", "name": user, "apiGroup": _API} if user else account
-    rights = list(dict.fromkeys(one for profile, chosen in needed for one in rights_of(profile, _granted(chosen))))
-    own = _metadata(NAMESPACE, None)
-    own["labels"] |= _PRIVILEGED if Permission("create", "pods", NAMESPACE, "exec") in rights else {}  # the node agent
-    bodies: list[Json] = [{"apiVersion": "v1", "kind": "Namespace", "metadata": own}]
-    if not user:
-        bodies.append({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": _metadata(_ACCOUNT, NAMESPACE)})
-    by_place: dict[str | None, list[Permission]] = {}
-    for right in rights:
-        by_place.setdefault(right.namespace, []).append(right)
-    for place, some in by_place.items():
-        bodies += _role(place, some, subject)
+    by_home: dict[str, list[Permission]] = {}
+    every_use: set[str] = set()
+    for profile, chosen in needed:
+        every_use.update(granted := _granted(chosen))
+        by_home.setdefault(profile.cluster.namespace, []).extend(rights_of(profile, granted))
+    rights = {right for some in by_home.values() for right in some}
+    bodies = rbac_manifest.shared(user, privileged=privileged or AGENT in rights)
+    bodies += [body for home, some in by_home.items() for body in rbac_manifest.roles(home, some, user)]
     bodies += drain.account() if Permission("patch", "nodes") in rights else []
+    bodies += janitor._node_reader() if "machines" in every_use else []
     return yaml.safe_dump_all(bodies, sort_keys=False, width=_WIDTH)
 
 
@@ -140,11 +149,12 @@ def _places(profile: Profile) -> dict[str, str | None]:
     places: dict[str, str | None] = {"cluster": None, "system": home, "own": NAMESPACE}
     places |= {section: home for section in ("web", "quota") if getattr(profile, section)}
     places |= {"daemonsets": home} if any(one.daemonset for one in profile.entries.values()) else {}
-    places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
     places |= {"web_anywhere": None} if profile.web else {}
-    places |= {"clusters": None} if profile.own.get("clusters") else {}
+    if profile.allow.namespaces:
+        places |= {"namespaces": None} | ({"clusters": None} if profile.own.get("clusters") else {})
+        places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
     places |= {"agent": NAMESPACE} if profile.allow.node_agent else {}
-    if not (profile.lacks.evict or profile.lacks.destructive):
+    if profile.allow.cordons and not (profile.lacks.evict or profile.lacks.destructive):
         places |= {"nodes": None} | ({"all_pods": None} if profile.allow.drain else {})
     for site in profile.web.values():
         if not (site.address or site.service):
@@ -156,33 +166,3 @@ def _right(verb: str, word: str, namespace: str | None) -> Permission:
     kind, _, name = word.partition("@")
     kind, _, subresource = kind.partition("/")
     return Permission(verb, kind, namespace, subresource, name)
-
-
-def _role(place: str | None, rights: Collection[Permission], subject: Json) -> Iterator[Json]:
-    kind = "Role" if place else "ClusterRole"
-    head = {"apiVersion": f"{_API}/v1", "kind": kind, "metadata": _metadata(_NAME, place)}
-    yield {**head, "rules": _rules(rights)}
-    reference = {"apiGroup": _API, "kind": kind, "name": _NAME}
-    yield {**head, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]}
-
-
-def _rules(rights: Iterable[Permission]) -> list[Json]:
-    """Rules of RBAC: kinds of one group with the same verbs share one."""
-    verbs: dict[tuple[str, str, str], list[str]] = {}
-    for right in rights:
-        known = kind_of(right.kind)
-        resource = f"{known.plural}/{right.subresource}" if right.subresource else known.plural
-        verbs.setdefault((known.group, resource, right.name), []).append(right.verb)
-    shared: dict[tuple[str, tuple[str, ...], str], list[str]] = {}
-    for (group, resource, name), allowed in verbs.items():
-        shared.setdefault((group, tuple(sorted(allowed)), name), []).append(resource)
-    return [
-        {"apiGroups": [group], "resources": sorted(resources), "verbs": list(allowed)}
-        | ({"resourceNames": [name]} if name else {})
-        for (group, allowed, name), resources in sorted(shared.items())
-    ]
-
-
-def _metadata(name: str, namespace: str | None) -> Json:
-    own = {"name": name, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
-    return own | ({"namespace": namespace} if namespace else {})

@@ -1,18 +1,17 @@
 # What the suite asks of a cluster: `holdfast rights` prints it as roles, a run asks for it before it
 # begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
-# Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's;
-# `web`, `quota` and `daemonsets` are `system` again, for a profile that has such a thing; `pull_secret` and
-# `own_pull_secret` are `cluster` and `own` again, for a profile that names one; `web_anywhere` and `clusters` are
-# `cluster` again, for a website and for a system that is given namespaces as its clusters.
-# `agent` is `own` again with allow.node_agent; `nodes` is `cluster` again where a node may be drained, and `all_pods`
-# with allow.drain.
+# Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's.
+# `web`, `quota` and `daemonsets` are `system` again, for a profile that has such a thing; `agent` is `own` again with
+# allow.node_agent. `cluster` and, for a website, `web_anywhere` are the whole cluster, and only ever read.
+# A right to change anything cluster-wide stands under a place that needs a consent: `nodes` (allow.cordon), `all_pods`
+# (allow.drain) or `namespaces` (allow.namespaces). With the last, `clusters` is for a system that is given namespaces as
+# its clusters, and `pull_secret` and `own_pull_secret` are for a profile that names one.
 # A store adds what it needs itself: `rbac()` of its section.
 
 look:  # every run: read the system, ask it from inside, bring the observer
   cluster:
     get: [namespaces, apiservices]
     list: [nodes]
-    patch: ["namespaces@holdfast"]  # its labels
   system:
     get list: [pods, services, configmaps, secrets, persistentvolumeclaims, deployments, statefulsets]
     get: [pods/log, pods/exec, endpoints, horizontalpodautoscalers]
@@ -48,6 +47,12 @@ forwarding:  # never demanded: the way to the observer where the API server reac
   own:
     get create: [pods/portforward]
 
+tidying:  # never demanded: without it the observer's token is kept in a ConfigMap, and what is superseded is only stopped
+  own:
+    get create delete: [secrets]
+    list delete: [daemonsets, configmaps]
+    list: [deployments]
+
 faults:  # scenarios tagged @disruptive or @destructive
   system:
     get: [networkpolicies]
@@ -61,6 +66,12 @@ faults:  # scenarios tagged @disruptive or @destructive
     get create patch delete: [jobs, secrets]  # the load
     list: [jobs]  # as the janitor may: nobody can give away what he has not
     get: [pods/log]
+
+uninstall:  # printed with `faults`. Without it, `holdfast uninstall` leaves the janitor to an administrator
+  own:
+    list delete: [deployments, serviceaccounts, roles, rolebindings]
+  system:
+    get delete: [roles, rolebindings]
 
 rollouts:  # printed with `faults`. Without it, only the release of a DaemonSet is skipped
   daemonsets:
@@ -86,7 +97,7 @@ node_agent:  # printed with `faults`, and the namespace then admits privileged p
     get create: [pods/exec]
 
 fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of their own, whose name is made for them
-  cluster:
+  namespaces:
     create delete: [namespaces, networkpolicies]
     list: [namespaces]  # those that killed runs have left
     get create delete: [pods]
@@ -97,7 +108,7 @@ fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of
     get: [secrets]
 
 clusters:  # scenarios tagged @needs.own.clusters: namespaces that a system is given as clusters; nobody can give what he has not
-  cluster:
+  namespaces:
     get list create delete: [namespaces]
     get list create patch delete: [deployments, services, configmaps]
     list delete: [pods]
@@ -108,4 +119,4 @@ clusters:  # scenarios tagged @needs.own.clusters: namespaces that a system is g
 machines:  # scenarios tagged @needs.node_power or @needs.node_network: the janitor looks whether machines are back
   cluster:
     get: [nodes]
-    list create patch: [clusterroles, clusterrolebindings]
+    list: [clusterroles, clusterrolebindings]  # to see that it has its role, which is printed with this use

@@ -23,13 +23,14 @@ from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.rbac import Permission
 from holdfast.profiles import Profile, load_profile
+from holdfast.profiles.differences import Allow
 from holdfast.runner import rbac
 from holdfast.stores.postgres.cluster import SERVER
 from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 
-PROFILE = SHOP
+PROFILE = SHOP.model_copy(update={"allow": Allow(namespaces="a test cluster")})
 SYSTEM, OWN = "jewelry-shop", "holdfast"
 
 
@@ -96,7 +97,7 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
 
 
 def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
-    never_demanded = ("crashes", "causes", "forwarding", "rollouts", "drains", "node_agent")
+    never_demanded = ("crashes", "causes", "forwarding", "rollouts", "drains", "node_agent", "tidying", "uninstall")
     of_the_shop = [use for use in rbac.uses() if use not in ("clusters", *never_demanded)]
     assert rbac.uses_promised(PROFILE) == of_the_shop
     models = load_profile("bud-stack")
@@ -178,9 +179,9 @@ def test_who_holds_them_all_is_let_in(api: FakeApi) -> None:
     [
         (["look"], ("get", "secrets"), "may not get secrets in jewelry-shop."),
         (["look"], ("create", "pods/exec"), "may not create pods/exec in jewelry-shop."),
-        (["look"], ("patch", "namespaces"), "may not patch namespaces holdfast."),
+        (["look"], ("get", "namespaces"), "may not get namespaces."),
         (["look", "faults"], ("create", "pods/eviction"), "may not create pods/eviction in jewelry-shop."),
-        (["look", "machines"], ("create", "clusterroles"), "may not create clusterroles."),
+        (["look", "machines"], ("list", "clusterroles"), "may not list clusterroles."),
     ],
 )
 def test_a_missing_right_is_one_sentence_before_the_run(

@@ -21,6 +21,7 @@ from support.tests.fakes.jobs_fake import WithJobs
 from support.tests.running.test_rights import granted
 
 AGENT, EVERYBODY = {"node_agent": "a test cluster"}, {"drain": "a test cluster"}
+CORDON = {"cordon": "a test cluster"}
 NEW = {"patch nodes", "create pods/exec in holdfast", "create pods/eviction"}  # since 15a9604
 ENFORCE = "pod-security.kubernetes.io/enforce"
 
@@ -36,7 +37,7 @@ def printed(uses: str = "look faults", **more: Any) -> str:
 
 
 def of_suite(manifest: str) -> set[Any]:
-    roles = [one for one in yaml.safe_load_all(manifest) if one["metadata"]["name"] == "holdfast-suite"]
+    roles = [one for one in yaml.safe_load_all(manifest) if one["metadata"]["name"].startswith("holdfast-suite")]
     return set(granted(yaml.safe_dump_all(roles)))
 
 
@@ -58,17 +59,23 @@ def test_the_node_agent_adds_exec_in_the_own_namespace_and_its_label_and_nothing
 
 
 def test_the_pods_of_other_teams_may_be_evicted_only_with_consent() -> None:
-    assert all(allows(printed(), right) for right in drain.rights_of("shop"))
-    assert not allows(printed(), Permission("create", "pods", "team", "eviction"))
+    assert all(allows(printed(allow=CORDON), right) for right in drain.rights_of("shop"))
+    assert not allows(printed(allow=CORDON), Permission("create", "pods", "team", "eviction"))
     assert all(allows(printed(allow=EVERYBODY), right) for right in drain.rights_of(None))
-    assert "name: holdfast-uncordon" in printed()
+    assert "name: holdfast-uncordon" in printed(allow=CORDON)
 
 
 @pytest.mark.parametrize(
-    "how", [{"uses": "look"}, {"lacks": {"evict": "it is shared"}}, {"lacks": {"destructive": "it is shared"}}]
+    "how",
+    [
+        {"allow": AGENT},
+        {"uses": "look"},
+        {"lacks": {"evict": "it is shared"}},
+        {"lacks": {"destructive": "it is shared"}},
+    ],
 )
 def test_who_may_not_drain_gets_no_hold_of_nodes(how: Any) -> None:
-    manifest = printed(allow=EVERYBODY, **how)
+    manifest = printed(**{"allow": EVERYBODY} | how)
     assert not allows(manifest, Permission("patch", "nodes"))
     assert not allows(manifest, Permission("create", "pods", "team", "eviction"))
     assert "uncordon" not in manifest
@@ -92,7 +99,7 @@ def test_an_old_account_is_let_in_and_skips_only_what_needs_the_new_rights() -> 
     cluster.denied = NEW
     tags = [{"disruptive", "needs.drain"}, {"destructive", "needs.node_agent", "needs.node_loss", "needs.zones"}]
     rbac.demand(cluster.as_cluster(), profile(allow=AGENT | EVERYBODY), rbac.uses_of(tags))
-    assert "may not patch nodes: `holdfast rights`" in lacking("drain", NEW)
+    assert "may not patch nodes: `holdfast rights`" in lacking("drain", NEW, allow=CORDON)
     assert "may not create pods/exec in holdfast: `holdfast rights`" in lacking("node_agent", NEW, allow=AGENT)
     assert lacking("node_power node_loss", NEW, machines=True) == ""
 
@@ -102,7 +109,9 @@ def test_an_old_account_is_let_in_and_skips_only_what_needs_the_new_rights() -> 
     [
         ("node_agent", {}, "allow: {node_agent: ...}"),
         ("node_agent", {"allow": AGENT}, ""),
-        ("drain", {"denied": {"create pods/eviction"}}, ""),
+        ("drain", {"allow": AGENT}, "allow: {cordon: ...}"),
+        ("drain", {"allow": EVERYBODY}, ""),
+        ("drain", {"denied": {"create pods/eviction"}, "allow": CORDON}, ""),
         ("drain", {"denied": {"create pods/eviction"}, "allow": EVERYBODY}, "may not create pods/eviction"),
         ("drain", {"lacks": {"evict": "it is shared"}}, "it is shared"),
         ("drain", {"lacks": {"destructive": "it is shared"}}, "it is shared"),
