@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import contextlib
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import ExitCode, Refusal, Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
 from holdfast.checks import places
 from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import Hands
+from holdfast.kube import ApiError
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import disturbances
@@ -18,6 +20,7 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.victim import Victim, strike
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, begin
+from holdfast.stores.store import store_of
 from holdfast.workloads.replacement import begin_to_count
 
 EMPTIED = "is emptied for maintenance"
@@ -25,6 +28,8 @@ LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the d
 _EMPTY_S = 300.0  # for which terminating pods are waited for before anything is judged
 _REFUSED_S = 60.0  # and refused evictions: an operator first moves its primary away
 _BUDGET = "DisruptionBudget"
+_OF_WEBSITE = "a machine with an instance of the website"
+_OF_PRIMARY = {noun: f"the machine of the leading {member}" for noun, member in MEMBERS.items()}
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +56,34 @@ class Drain:
             else:
                 raise Unknown(f"the eviction of {name} fails: {error}")
         return found
+
+
+def observe_from_elsewhere(world: World, sentences: Iterable[str]) -> None:
+    """Before a scenario: its traffic will not come from a node that it drains, where there is another observer."""
+    drains, system = [one for one in sentences if EMPTIED in one], world.installation
+    if observer := world.suite.observer.made:
+        observer.avoided = ()
+    with contextlib.suppress(Exception):  # the scenario's steps meet the same trouble, and report it
+        if drains and not why_no_drain(system.cluster, system.profile):
+            nouns = [noun for noun, words in _OF_PRIMARY.items() if any(words in one for one in drains)]
+            nodes = [store_of(system, noun).leading_pod().node for noun in nouns]
+            nodes += [places.node_with_website(system)[0] for one in drains if _OF_WEBSITE in one]
+            system.observer.avoided = nodes
+
+
+def demand_node(world: World, *, red: bool) -> None:
+    """Raises Refusal if the drained node has vanished while it was cordoned or, in a `red` scenario, since."""
+    if not (drain := world.things.find(Drain)):
+        return
+    if red or not drain.fault.is_over:
+        with contextlib.suppress(ApiError):
+            drain.fault.node(world.installation.cluster)
+    if drain.fault.vanished:
+        raise Refusal(
+            f"Not judged: somebody else has removed the node {drain.fault.machine} that was drained.",
+            "Find out who has, such as a node autoscaler or an upgrade, and run the scenario again.",
+            ExitCode.IN_THE_WAY,
+        )
 
 
 def empty_leaders_node(world: World, noun: str) -> Incident:
@@ -88,6 +121,8 @@ def _empty(incident: Incident, node: str) -> Incident:
     world.things.put(drain := Drain(fault, incident.at))
 
     def moving(_: Deadline) -> list[str]:
+        if fault.vanished:
+            return []
         waited = SYSTEM_CLOCK.now() - drain.at
         stuck = {name for _, name in fault.refused.copy()} if waited > _REFUSED_S else set()
         return [name for name in drain.own() if name not in stuck] if waited < _EMPTY_S else []
@@ -119,9 +154,6 @@ def demand_empty(world: World, limit: float) -> None:
 
 
 VICTIMS = [
-    Victim("a machine with an instance of the website", {EMPTIED: strike(empty_websites_node)}),
-    *(
-        Victim(f"the machine of the leading {member}", {EMPTIED: strike(empty_leaders_node, noun)})
-        for noun, member in MEMBERS.items()
-    ),
+    Victim(_OF_WEBSITE, {EMPTIED: strike(empty_websites_node)}),
+    *(Victim(words, {EMPTIED: strike(empty_leaders_node, noun)}) for noun, words in _OF_PRIMARY.items()),
 ]

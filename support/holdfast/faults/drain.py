@@ -13,10 +13,11 @@ from hamcrest import equal_to
 
 from holdfast.base.errors import Skipped, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.faults.consent import why_not_allowed
 from holdfast.faults.intents import Remedy
 from holdfast.faults.node_agent.fault import Hands
 from holdfast.faults.node_agent.job import ArmedJob
-from holdfast.faults.node_agent.program.uncordon import MARK, lifting
+from holdfast.faults.node_agent.program.uncordon import cordoning, lifting
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
@@ -46,7 +47,10 @@ def why_no_drain(cluster: Cluster, profile: Profile) -> str:
     """Why no node may be drained; empty when one may."""
     if told := profile.lacking("evict") or profile.lacking("destructive"):
         return told
-    if missing := lacking(cluster, rights_of(None if profile.allow.drain else profile.cluster.namespace)):
+    rights = rights_of(None if profile.allow.drain else profile.cluster.namespace)
+    if why := why_not_allowed(rights, profile.allow):
+        return why
+    if missing := lacking(cluster, rights):
         return f"for a drain this account may not {missing[0]}: `holdfast rights` prints the roles to grant"
     return ""
 
@@ -86,6 +90,8 @@ class NodeDrained:
     kind: str = field(default="node-drained", init=False)
     refused: dict[Named, ApiError] = field(default_factory=dict, init=False)  # the last answer, of those that stay
     emptied: float = field(default=0.0, init=False)  # when the last own pod was seen gone, on the suite's clock
+    vanished: bool = field(default=False, init=False)  # whether the node was seen to be deleted or replaced
+    _uid: str = field(default="", init=False)  # of the node
     _left: dict[Named, str] = field(default_factory=dict, init=False)  # -> uid
     _granted: set[Named] = field(default_factory=set, init=False)
     _over: threading.Event = field(default_factory=threading.Event, init=False, compare=False)
@@ -110,7 +116,9 @@ class NodeDrained:
         return rights_of(None if self.everybody else self.namespace)
 
     def precheck(self, cluster: Cluster) -> str:
-        if not is_schedulable(cluster.get("nodes", self.machine)):
+        node = cluster.get("nodes", self.machine)
+        self._uid = node["metadata"].get("uid", "")
+        if not is_schedulable(node):
             sentence = f"The node {self.machine} is not ready already, or cordoned."
             raise unsafe_target(sentence, "Wait until it is Ready and schedulable: kubectl get nodes")
         found = to_evict(cluster, self.machine, self.namespace, self.pods, everybody=self.everybody)
@@ -146,13 +154,31 @@ class NodeDrained:
 
     def inject(self, cluster: Cluster) -> None:
         """The evictions go on beside the scenario."""
-        if cluster.get("nodes", self.machine)["spec"].get("unschedulable"):  # while the Job was armed
+        node = cluster.get("nodes", self.machine)
+        if node["spec"].get("unschedulable"):  # while the Job was armed
             raise FaultFailed(f"somebody else has cordoned the node {self.machine} meanwhile")
-        cordon = {"metadata": {"annotations": {MARK: self._job.name}}, "spec": {"unschedulable": True}}
-        cluster.patch("nodes", self.machine, cordon)
+        cluster.patch("nodes", self.machine, cordoning(node, self._job.name))
         ends = SYSTEM_CLOCK.now() + self.seconds
         self._ask(cluster)
         threading.Thread(target=self._keep_asking, args=(cluster, ends), name="drain", daemon=True).start()
+
+    @property
+    def is_over(self) -> bool:
+        return self._over.is_set()
+
+    def node(self, cluster: Cluster) -> Json | None:
+        """The node of that name, if there is one; notes when it is not the one that was chosen. Raises ApiError."""
+        try:
+            found = cluster.get("nodes", self.machine)
+        except NotFound:
+            found = None
+        if found is None or self._uid not in ("", found["metadata"].get("uid")):
+            self.vanished = True
+        return found
+
+    def _lifting(self, cluster: Cluster) -> Json | None:
+        node = self.node(cluster)
+        return lifting(node, self._job.name) if node else None
 
     def _keep_asking(self, cluster: Cluster, ends: float) -> None:
         asked = SYSTEM_CLOCK.now()
@@ -161,7 +187,7 @@ class NodeDrained:
                 self._look(cluster)
                 if SYSTEM_CLOCK.now() - asked >= _AGAIN_S:
                     asked = SYSTEM_CLOCK.now()
-                    if not lifting(cluster.get("nodes", self.machine), self._job.name):  # by `holdfast halt`
+                    if not self._lifting(cluster):  # by `holdfast halt`, or the node is gone
                         return
                     self._ask(cluster)
 
@@ -197,9 +223,8 @@ class NodeDrained:
         self._over.set()
 
         def lift(_: Deadline) -> bool:
-            with contextlib.suppress(NotFound):  # an autoscaler has removed the empty node
-                if patch := lifting(cluster.get("nodes", self.machine), self._job.name):
-                    cluster.patch("nodes", self.machine, patch)
+            if patch := self._lifting(cluster):
+                cluster.patch("nodes", self.machine, patch)
             return True
 
         seen(lift, equal_to(True), _LIFT_S, f"The node {self.machine} must be uncordoned")
@@ -207,7 +232,6 @@ class NodeDrained:
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         del within
-        with contextlib.suppress(NotFound):
-            if lifting(cluster.get("nodes", self.machine), self._job.name):
-                raise FaultFailed(f"the node {self.machine} is still cordoned")
+        if self._lifting(cluster):
+            raise FaultFailed(f"the node {self.machine} is still cordoned")
         return f"the cordon of {self.machine} is lifted"

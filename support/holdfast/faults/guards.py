@@ -6,14 +6,17 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.errors import ExitCode, Refusal, unsafe_target
+from holdfast.base.errors import ExitCode, Refusal, Skipped, unsafe_target
 from holdfast.faults import intents
+from holdfast.faults.consent import why_not_allowed
+from holdfast.faults.lease import janitor_of
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission, lacking
 from holdfast.kube.workloads import Workload, claims_of, crash_looping, instances, is_finished, is_ready, is_schedulable
 from holdfast.observer.install import NAMESPACE
+from holdfast.profiles.differences import Allow
 
 LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
 _MOST_OPEN = 4  # concurrent faults of one run; no shipped scenario needs more
@@ -51,6 +54,7 @@ class Guards:
     parts: Mapping[str, Workload] = field(default_factory=dict)  # the workloads whose pods may be hit
     destructive: bool = True  # whether a whole workload or a node may be taken down
     watched: bool = False  # whether the janitor and the run's Lease are required
+    allow: Allow = field(default_factory=Allow, kw_only=True)
     _protected: tuple[str, ...] = field(default=("default", NAMESPACE), repr=False)
 
     def check(
@@ -58,8 +62,11 @@ class Guards:
     ) -> None:
         """Raises Refusal unless a fault in this namespace (empty: of a node) is allowed now.
 
-        `alongside` allows a second fault of the same run, and a degraded system.
+        `alongside` allows a second fault of the same run, and a degraded system. Raises Skipped without a consent
+        that these permissions need.
         """
+        if why := why_not_allowed(rights, self.allow):
+            raise Skipped(why)
         try:
             self._ask(namespace, rights, alongside, reach or Reach())
         except ApiError as error:
@@ -181,8 +188,8 @@ class Guards:
         if not self.watched:
             return
         try:
-            self.cluster.get("leases", f"run-{self.run}", NAMESPACE)
-            ready = self.cluster.get("deployments", "janitor", NAMESPACE).get("status", {}).get("readyReplicas", 0)
+            janitor = janitor_of(self.cluster.get("leases", f"run-{self.run}", NAMESPACE))
+            ready = self.cluster.get("deployments", janitor, NAMESPACE).get("status", {}).get("readyReplicas", 0)
         except NotFound as error:
             raise unsafe_target(
                 f"The janitor or this run's Lease is missing ({error}).",
@@ -191,7 +198,7 @@ class Guards:
         if not ready and not alongside:
             raise unsafe_target(
                 "The janitor, which reverts the faults of a dead run, is not ready.",
-                f"Look at it first: kubectl -n {NAMESPACE} describe deployment janitor",
+                f"Look at it first: kubectl -n {NAMESPACE} describe deployment {janitor}",
             )
 
     def _no_terminating_claims(self, namespace: str) -> None:

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.kube import Json
+from holdfast.kube.autoscalers import KEEP_POD
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.workloads import not_started
@@ -194,7 +195,7 @@ class LoadRun:
         pod = {
             "topologySpreadConstraints": [{**spread, "labelSelector": {"matchLabels": self._labels()}}],
             "restartPolicy": "Never",
-            "nodeSelector": dict(self._generator.machines),
+            "nodeSelector": {"kubernetes.io/os": "linux", **self._generator.machines},
             "volumes": [{"name": "parts", "projected": parts}, {"name": "program", "emptyDir": {}}],
             **self._generator.source.opening(),
             "automountServiceAccountToken": False,
@@ -214,7 +215,7 @@ class LoadRun:
                 "backoffLimit": 0,
                 "activeDeadlineSeconds": deadline,
                 "ttlSecondsAfterFinished": _KEPT_S,
-                "template": {"metadata": {"labels": self._labels()}, "spec": pod},
+                "template": {"metadata": {"labels": self._labels(), "annotations": dict(KEEP_POD)}, "spec": pod},
             },
         }
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -70,9 +70,11 @@ def source_of_pods(profiles: Iterable[Profile], platform: ClusterProvider, clust
     return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or usual})
 
 
-def install_observer(cluster: Cluster, source: Source, limits: Limits, run: str) -> Observer:
-    """The observer, ready on every ready node. Raises NotInstalled or ApiError when it is ready nowhere."""
-    observer = Observer(cluster, run=run)
+def install_observer(
+    cluster: Cluster, source: Source, limits: Limits, run: str, profiles: Collection[Profile] = ()
+) -> Observer:
+    """The observer, ready on the nodes of the profiles' pods and two others. Raises NotInstalled, ApiError."""
+    observer = Observer(cluster, run, profiles)
     without = observer.ensure(source, limits.observer_ready)
     if without:
         attach_text("Nodes without an observer", "\n".join(without))
@@ -108,8 +110,8 @@ def open_fault_session(
     lease.refuse_beside_another()
     home, serving = profile.cluster.namespace, (name for site in profile.web.values() for name in site.workloads)
     released = {part.kind for part in map(profile.entry, serving) if not why_not_released(cluster, home, part)}
-    janitor.ensure(cluster, profile.observer, home, limits.observer_ready, machines=machines, released=released)
-    lease.acquire()
+    named = janitor.ensure(cluster, profile.observer, home, limits.observer_ready, machines=machines, released=released)
+    lease.acquire(named, home)
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.remember(cluster, "nothing yet", None, run)
     image = profile.observer.image or OWN_IMAGE
@@ -130,4 +132,5 @@ def guards_of(cluster: Cluster, profile: Profile, run: str) -> Guards:
         parts=profile.entries,
         destructive=not profile.lacks.destructive,
         watched=True,
+        allow=profile.allow,
     )

@@ -59,7 +59,7 @@ _PLATFORM_NEEDS = {
     "needs.node_network": "a platform that can cut a node off the network",
     "needs.node_loss": "in place of those two: such a platform, or the node agent to cut a node's pods off",
     "needs.node_agent": "a profile that allows the node agent, and an account that may start it",
-    "needs.drain": "an account that may cordon a node, and evict pods",
+    "needs.drain": "a profile that allows a cordon, and an account that may cordon a node and evict pods",
     "needs.zones": "nodes in at least two zones",
     "needs.metrics": "a metrics API that answers",
     "needs.load_generator": "vegeta, which makes the load of a crowd and is compiled for the first run that needs it",

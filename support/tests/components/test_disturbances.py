@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.checks import maintenance, places
-from holdfast.faults import drain
+from holdfast.faults import drain, intents
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
 from holdfast.faults.node_agent.effects import ContainersFrozen, VolumesFilled
 from holdfast.faults.nodes import NodeFault
 from holdfast.faults.processes import ProcessesFrozen
@@ -18,6 +21,7 @@ from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Json
 from holdfast.scenario import disturbances, lost_nodes, workloads
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.suite import Lazy
 from holdfast.scenario.traffic import MINORITY
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
@@ -30,6 +34,7 @@ from support.tests.fakes.jobs_fake import BUDGET, WithJobs
 from support.tests.running.test_settings import written
 
 AGENT = "allow: {node_agent: a test cluster}\n"
+CORDON = "allow: {cordon: a test cluster}\n"
 SITE = """
 promises: [web]
 cluster: {namespace: home}
@@ -273,6 +278,45 @@ def test_a_place_with_a_primary_is_chosen_last() -> None:
         places.choose(system, {"b": ["one"]})
 
 
+def drainable(scenario: Any) -> Any:
+    world = scenario(SITE + CORDON)
+    cluster, allow = world.suite.cluster, world.suite.profile.allow
+    runner = FaultRunner(cluster, Guards(cluster, "run", allow=allow), "run")
+    world.suite.faults = lambda: fake(runner=runner)
+    return world
+
+
+def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cloud) -> None:
+    cloud.move("two", "notes-1")
+    world = drainable(scenario)
+    world.suite.observer = Lazy(lambda: world.installation.observer)
+    maintenance.observe_from_elsewhere(world, [f"a machine with an instance of the website {maintenance.EMPTIED}"])
+    assert world.suite.observer().avoided == ["two"]
+    maintenance.observe_from_elsewhere(world, ["an instance of the website is shut down"])
+    assert not world.suite.observer().avoided
+
+
+@pytest.mark.parametrize(
+    ("when", "red", "judged"), [("during", False, False), ("after", True, False), ("after", False, True)]
+)
+def test_a_drain_whose_node_vanishes_is_not_judged(
+    scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, when: str, red: bool, judged: bool
+) -> None:
+    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
+    cloud.move("two", "notes-1")
+    watch(world := drainable(scenario))
+    world.traffic.run.to_suite_time = lambda _: drain.SYSTEM_CLOCK.now()
+    maintenance.empty_websites_node(world)
+    maintenance.demand_node(world, red=True)
+    if when == "during":
+        cloud.delete("nodes", "two")
+    injector(world).end_all()
+    cloud.objects.pop(("nodes", None, "two"), None)
+    with nullcontext() if judged else pytest.raises(Refusal, match="Not judged: somebody else has removed the node"):
+        maintenance.demand_node(world, red=red)
+    assert (cloud.list("jobs"), intents.read_all(cloud)) == ([], [])
+
+
 @pytest.mark.parametrize("refused", [False, True])
 def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, refused: bool
@@ -281,7 +325,7 @@ def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     monkeypatch.setattr(maintenance, "_REFUSED_S", 0.0)
     cloud.move("two", "notes-1")
     cloud.refusing = {"notes-1": BUDGET} if refused else {}
-    watch(world := scenario(SITE))
+    watch(world := drainable(scenario))
     world.traffic.thin_out, world.traffic.run.to_suite_time = lambda: None, lambda _: drain.SYSTEM_CLOCK.now() - 1
     try:
         assert maintenance.empty_websites_node(world).causes == ["two alone had server"]

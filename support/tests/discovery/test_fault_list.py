@@ -133,7 +133,7 @@ def test_nodes_are_listed_with_their_pods_and_the_switchover_before_is_a_fault_t
 @pytest.mark.parametrize(
     ("allow", "line"),
     [
-        ({}, "the profile's pods on machine-1: orders-db-1"),
+        ({"cordon": "a test cluster"}, "the profile's pods on machine-1: orders-db-1"),
         ({"drain": "a test cluster"}, "any team's evictable pods on machine-1: orders-db-1, billing/ledger"),
     ],
 )
@@ -148,6 +148,19 @@ def test_a_drain_names_the_pods_that_it_would_evict(allow: dict[str, str], line:
     drain = row(lines, "the machine of the leading database is emptied for maintenance")
     assert drain[:2] == ["480 s", "API (cordon, eviction)"]
     assert drain[2].endswith("on the node of the primary, now machine-1; else one of machine-0, machine-2")
+
+
+@pytest.mark.parametrize("allowed", [True, False])
+def test_a_cordon_is_listed_only_with_consent_and_then_with_the_primaries_of_others(allowed: bool) -> None:
+    api = databases()
+    roles = {"ledger-1": {"cnpg.io/instanceRole": "primary"}, "ledger-2": {"role": "replica"}}
+    for name, labels in (roles | {"stock-0": {"spilo-role": "master"}}).items():
+        metadata = {"namespace": "billing", "labels": labels}
+        api.put("pods", name, metadata=metadata, spec={"nodeName": "machine-1"}, status=made.RUNNING)
+    lines = listed(api, ORDERS | {"allow": {"cordon": "a test cluster"} if allowed else {}}, primaries=PRIMARY)
+    assert ("primaries of others on machine-1: billing/ledger-1, billing/stock-0" in lines) is allowed
+    for words in ("API (cordon, eviction)", "Others may answer a cordon"):
+        assert any(words in line for line in lines) is allowed
 
 
 def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,9 +10,12 @@ import pytest
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.faults import drain
+from holdfast.faults.base import FaultRunner
 from holdfast.faults.drain import NodeDrained
-from holdfast.faults.node_agent.program.uncordon import MARK
+from holdfast.faults.guards import Guards
+from holdfast.faults.node_agent.program.uncordon import ADDED, KEEP_NODE, MARK
 from holdfast.faults.proof import FaultFailed
+from holdfast.profiles.differences import Allow
 from support.tests.fakes.faults_fakes import machine, ready_pod
 from support.tests.fakes.jobs_fake import BUDGET, WithJobs, plan_of
 from support.tests.node_agent.lab import HANDS, until
@@ -83,7 +86,7 @@ def test_the_job_is_armed_before_the_cordon_and_removed_after_it_is_lifted(clust
     fault = begun(cluster, pods=["db-0"])
     ((name, job),) = cluster.jobs.items()
     assert plan_of(job) == {"node": "two", "seconds": 600, "name": name}
-    assert cluster.get("nodes", "two")["metadata"]["annotations"] == {MARK: name}
+    assert cluster.get("nodes", "two")["metadata"]["annotations"][MARK] == name
     assert "two is cordoned; evicted: db-0" in fault.verify_injected(cluster, 1)
     with pytest.raises(FaultFailed, match="still cordoned"):
         fault.verify_reverted(cluster, 1)
@@ -92,6 +95,40 @@ def test_the_job_is_armed_before_the_cordon_and_removed_after_it_is_lifted(clust
     assert done == ["create jobs", "patch nodes", "evict db-0", "patch nodes", f"delete jobs {name}"]
     assert (is_cordoned(cluster), cluster.get("nodes", "two")["metadata"]["annotations"]) == (False, {})
     assert "lifted" in fault.verify_reverted(cluster, 1)
+
+
+@pytest.mark.parametrize(
+    ("allow", "everybody", "key"),
+    [({}, False, "cordon"), ({"node_agent": "tests"}, True, "cordon"), ({"cordon": "tests"}, True, "drain")],
+)
+def test_whichever_step_asks_nothing_happens_without_consent(
+    cluster: Any, allow: dict[str, str], everybody: bool, key: str
+) -> None:
+    runner = FaultRunner(cluster, Guards(cluster, "run", allow=Allow(**allow)), "run")
+    with pytest.raises(Skipped, match=f"`allow: {{{key}: "):
+        runner.inject(NodeDrained(HANDS, "two", "shop", OWN, 60, everybody))
+    assert cluster.mutations == []
+
+
+@pytest.mark.parametrize("before", [{}, {KEEP_NODE[0]: "true"}, {KEEP_NODE[1]: "false", "theirs": "yes"}])
+def test_autoscalers_are_held_off_while_it_lasts_and_the_annotations_of_others_stay(
+    cluster: Any, before: dict[str, str]
+) -> None:
+    cluster.patch("nodes", "two", {"metadata": {"annotations": before}})
+    fault = begun(cluster)
+    held = dict.fromkeys(KEEP_NODE, "true") | before
+    assert held.items() <= cluster.get("nodes", "two")["metadata"]["annotations"].items()
+    (job,) = cluster.jobs.values()
+    assert job["spec"]["template"]["metadata"]["annotations"]["karpenter.sh/do-not-disrupt"] == "true"
+    fault.revert(cluster)
+    assert cluster.get("nodes", "two")["metadata"]["annotations"] == before
+
+
+def test_what_an_earlier_cordon_has_left_goes_with_the_next(cluster: Any) -> None:
+    left = {MARK: "of-a-dead-job", ADDED: KEEP_NODE[0], KEEP_NODE[0]: "true"}
+    cluster.patch("nodes", "two", {"metadata": {"annotations": left}})
+    begun(cluster).revert(cluster)
+    assert cluster.get("nodes", "two")["metadata"]["annotations"] == {}
 
 
 @pytest.mark.parametrize(("denied", "made"), [(set(), True), ({"get secrets"}, False)])
@@ -162,7 +199,7 @@ def test_an_empty_node_that_was_removed_needs_no_uncordon(cluster: Any) -> None:
     cluster.delete("nodes", "two")
     fault.revert(cluster)
     assert "lifted" in fault.verify_reverted(cluster, 1)
-    assert cluster.list("jobs") == []
+    assert (cluster.list("jobs"), fault.vanished) == ([], True)
 
 
 def test_pods_of_a_daemonset_alone_skip_it(cluster: Any) -> None:

@@ -19,6 +19,7 @@ from holdfast.faults.node_agent import program
 from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube.autoscalers import KEEP_POD
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE, why_refused
 from holdfast.profiles.observer import OWN_IMAGE, Source
@@ -99,8 +100,7 @@ class ArmedJob:
             "containers": [container],
             "volumes": [{"name": "code", "downwardAPI": {"items": items}}, {"name": "home", "emptyDir": {}}],
         }
-        notes = {key: file.read_text(encoding="utf-8") for key, file in files.items()}
-        notes["cluster-autoscaler.kubernetes.io/safe-to-evict"] = "false"
+        notes = {key: file.read_text(encoding="utf-8") for key, file in files.items()} | KEEP_POD
         return {
             "apiVersion": "batch/v1",
             "kind": "Job",

@@ -158,7 +158,7 @@ def _pods(plan: _Plan, targets: Targets, places: Places) -> list[str]:
     names = list(dict.fromkeys([*named, *(plan.world.installation.profile.entries if plan.undescribed else ())]))
     listed = names if targets.full else names[:_WORKLOADS]
     rest = [f"pods of {len(names) - len(listed)} more workloads (--full names them)"] if listed != names else []
-    return [*dict.fromkeys(map(targets.with_nodes, listed)), *rest, *places.with_pods(hits)]
+    return [*dict.fromkeys(map(targets.with_nodes, listed)), *rest, *places.with_pods(hits), *places.in_answer(hits)]
 
 
 def _titled(sentence: str, promises: set[str]) -> str:

@@ -73,7 +73,7 @@ class Mechanisms:
             return _BY_AGENT[hit.means][0 if self._has_agent else 1]
         if hit.means is Means.DRAIN:
             refused = why_no_drain(self._system.cluster, self._system.profile)
-            return "skipped: no drain is allowed" if refused else "API (cordon, eviction)"
+            return "skipped: no cordon is allowed" if refused else "API (cordon, eviction)"
         if hit.means is Means.SWITCHOVER:
             return _switchover(self._system.profile.entry(name))
         if (hit.means, name) not in self._known:

@@ -7,9 +7,10 @@ from functools import cached_property
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks import places
-from holdfast.faults.drain import to_evict
+from holdfast.faults.drain import to_evict, why_no_drain
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_finished
+from holdfast.runner.fault_plan import neighbours
 from holdfast.runner.fault_plan.targets import Targets, otherwise
 from holdfast.scenario import disturbances
 from holdfast.scenario.hits import PLACES, Hit, Means, Whom
@@ -57,6 +58,23 @@ class Places:
             if len(listed) < len(there):
                 lines.append(f"{share} in {len(there) - len(listed)} more places (--full names them)")
         return lines
+
+    def in_answer(self, hits: Sequence[Hit]) -> list[str]:
+        """What others may do if one of these hits cordons a node, and whose primaries are on those nodes now."""
+        nodes = sorted({node for hit in hits if hit.means is Means.DRAIN for node in self._candidates(hit)})
+        cluster, home = self._system.cluster, self._system.namespace
+        if not nodes or why_no_drain(cluster, self._system.profile):
+            return []
+        asked, lines = nodes[: None if self._targets.full else _MOST], [neighbours.IN_ANSWER]
+        try:
+            for node in asked:
+                own = [pod.name for pod in disturbances.system_on(self._world, [node])]
+                if found := neighbours.foreign_primaries(cluster, node, home, own):
+                    lines.append(f"primaries of others on {node}: {self._targets.many(found)}")
+        except ApiError:
+            return [*lines, "primaries of others: not known, since this account may not list their pods"]
+        rest = len(nodes) - len(asked)
+        return [*lines, f"{rest} more nodes were not looked at (--full does)"] if rest else lines
 
     def _share(self, hit: Hit) -> str:
         if hit.means in _BY_PLATFORM:

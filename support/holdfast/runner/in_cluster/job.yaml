@@ -11,7 +11,7 @@ spec:
   template:
     metadata:
       labels: *labels
-      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "false"}
+      annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "false", karpenter.sh/do-not-disrupt: "true"}
     spec:
       serviceAccountName: suite
       restartPolicy: Never

@@ -7,4 +7,4 @@ redis:
     replicas: 3
     password: cache/password
     sentinel: {statefulset: cache, replicas: 3, container: sentinel, master: sessions}
-allow: {node_agent: "Only tests run on these nodes."}
+allow: {node_agent: "Only tests run on these nodes.", cordon: "Only tests run on these nodes."}

@@ -8,4 +8,7 @@ postgres:
     service: orders-rw
     followers: orders-ro
     account: {secret: orders-app/password, user: app, database: app}
-allow: {data_loss: "Only tests use this database.", node_agent: "Only tests run on these nodes."}
+allow:
+  data_loss: "Only tests use this database."
+  node_agent: "Only tests run on these nodes."
+  cordon: "Only tests run on these nodes."

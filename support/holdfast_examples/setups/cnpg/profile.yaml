@@ -9,4 +9,4 @@ postgres:
     service: orders-rw
     followers: orders-ro
     account: {secret: orders-app/password, user: app, database: app}
-allow: {node_agent: "Only tests run on these nodes."}
+allow: {node_agent: "Only tests run on these nodes.", cordon: "Only tests run on these nodes."}

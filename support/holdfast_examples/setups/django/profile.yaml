@@ -45,3 +45,4 @@ web:
         get: /admin/flatpages/flatpage/
         expect: {status: 302, headers: {Location: /admin/login/}}
     journey: {first: signs in, again: publishes the page "News"}
+allow: {cordon: "Only tests run on these nodes."}

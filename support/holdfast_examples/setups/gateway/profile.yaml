@@ -18,3 +18,4 @@ web:
     page: /api/
     contains: api
     workloads: [api]
+allow: {cordon: "Only tests run on these nodes."}

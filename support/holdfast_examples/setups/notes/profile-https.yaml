@@ -9,4 +9,4 @@ web:
     page: /v1/
     contains: kinto
     workloads: [server]
-allow: {node_agent: "Only tests run on these nodes."}
+allow: {node_agent: "Only tests run on these nodes.", cordon: "Only tests run on these nodes."}

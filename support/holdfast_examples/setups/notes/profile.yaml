@@ -21,4 +21,4 @@ web:
       remove: "/v1/buckets/notes/collections/notes/records?text={id}"
     workloads: [server]
     uses: [records]
-allow: {node_agent: "Only tests run on these nodes."}
+allow: {node_agent: "Only tests run on these nodes.", cordon: "Only tests run on these nodes."}

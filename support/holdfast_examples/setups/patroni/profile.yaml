@@ -9,4 +9,7 @@ postgres:
     service: orders-db
     account: {secret: postgres-secrets/superuser-password, user: postgres, database: postgres}
     patroni: {}
-allow: {data_loss: "Only tests use this database.", node_agent: "Only tests run on these nodes."}
+allow:
+  data_loss: "Only tests use this database."
+  node_agent: "Only tests run on these nodes."
+  cordon: "Only tests run on these nodes."

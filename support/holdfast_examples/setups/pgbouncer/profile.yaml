@@ -8,3 +8,4 @@ postgres:
     service: [pgbouncer, orders-db]
     account: {secret: postgres-secrets/superuser-password, user: postgres, database: postgres}
     patroni: {}
+allow: {cordon: "Only tests run on these nodes."}

@@ -3,3 +3,4 @@ promises: [redis]
 cluster: {namespace: shards}
 redis:
   sessions: {statefulset: cache, replicas: 6, password: cache/password, cluster: true}
+allow: {cordon: "Only tests run on these nodes."}

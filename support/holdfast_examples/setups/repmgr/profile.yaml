@@ -8,3 +8,4 @@ postgres:
     service: haproxy
     account: {secret: orders-db/password, user: postgres, database: postgres}
     failover_by: repmgr
+allow: {cordon: "Only tests run on these nodes."}

@@ -8,4 +8,4 @@ redis:
     replicas: 3
     password: redis/password
     sentinel: {statefulset: redis-sentinel, replicas: 3, password: redis/sentinel-password}
-allow: {node_agent: "Only tests run on these nodes."}
+allow: {node_agent: "Only tests run on these nodes.", cordon: "Only tests run on these nodes."}

@@ -22,16 +22,33 @@ from typing import Any
 from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
 
 MARK = "holdfast.dev/cordoned-by"  # annotation of the node: the name of this Job
+ADDED = "holdfast.dev/added-with-cordon"  # another: those of KEEP_NODE that the node did not have before
+# A cordon does not keep node autoscalers from removing a node that has become empty or underused.
+KEEP_NODE = ("karpenter.sh/do-not-disrupt", "cluster-autoscaler.kubernetes.io/scale-down-disabled")
 _CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _CALL_S, _LOOK_S = 5.0, 1.0
 _TROUBLE = (OSError, HTTPException, ValueError)
 
 
+def cordoning(node: Mapping[str, Any], name: str) -> dict[str, Any]:
+    """The merge patch that begins this fault's cordon. It changes no annotation of somebody else."""
+    notes = node["metadata"].get("annotations") or {}
+    added = [key for key in KEEP_NODE if key not in notes or key in _added(notes)]
+    ours = {MARK: name, ADDED: ",".join(added), **dict.fromkeys(added, "true")}
+    return {"metadata": {"annotations": ours}, "spec": {"unschedulable": True}}
+
+
+def _added(notes: Mapping[str, str]) -> list[str]:
+    return [key for key in KEEP_NODE if key in notes.get(ADDED, "").split(",")]
+
+
 def lifting(node: Mapping[str, Any], name: str) -> dict[str, Any] | None:
     """The merge patch that ends this fault's cordon, valid for that version of the node; None when it has none."""
-    if (node["metadata"].get("annotations") or {}).get(MARK) != name:
+    notes = node["metadata"].get("annotations") or {}
+    if notes.get(MARK) != name:
         return None
-    metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": {MARK: None}}
+    removed = dict.fromkeys([MARK, ADDED, *_added(notes)])
+    metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": removed}
     return {"metadata": metadata, "spec": {"unschedulable": None}}
 
 
