@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Protocol, runtime_checkable
 
 from holdfast.base.errors import ExitCode, Refusal, unsafe_target
@@ -29,7 +29,8 @@ class Fault(Protocol):
     """One kind of fault. Every call has a timeout.
 
     A stop condition calls `revert` from another thread, also during `inject`. A fault that this cannot end says why in
-    an attribute `unstoppable`.
+    an attribute `unstoppable`. One that the system is to correct by itself has no `seconds`, and says in
+    `corrected_within` when the janitor steps in.
     """
 
     @property
@@ -78,6 +79,14 @@ class Armed(Protocol):
         """`image` is the observer image. Raises Skipped if a permission is missing, else as `inject`."""
 
 
+@runtime_checkable
+class Watched(Protocol):
+    """A fault that knows which fields it has set."""
+
+    def undone(self, cluster: Cluster) -> list[str]:
+        """Names of the objects in which another actor has taken any of them back."""
+
+
 class NothingToRevert:
     """Mixin for faults with nothing to revert, such as a deleted pod that its controller replaces."""
 
@@ -120,6 +129,7 @@ class Injection:
     ended: str  # name of the mark that `FaultRunner.end` sets
     # Expiry on the suite's clock; until then only the run itself may revert the fault.
     until: float = field(default=0.0, compare=False, kw_only=True)
+    remedies: Sequence[Remedy] = field(default=(), compare=False, kw_only=True)  # as recorded
 
 
 class FaultRunner:
@@ -170,15 +180,15 @@ class FaultRunner:
             raise unsafe_target(sentence, "List the pods again.") from error
         if isinstance(fault, Armed):
             fault.arm(self._cluster, self._image)
-        number = next(self._numbers)
+        number, lasts = next(self._numbers), fault.seconds or getattr(fault, "corrected_within", 0.0)
         intent = Intent(
             name=intents.name_of(self._run, number, fault.namespace if self._in_worker else ""),
             run=self._run,
             kind=fault.kind,
             target=fault.target,
             original=original,
-            seconds=fault.seconds + _JANITOR_GRACE_S,
-            remedies=fault.remedies(),
+            seconds=lasts + _JANITOR_GRACE_S,
+            remedies=[self._with_owners(one) for one in fault.remedies()],
         )
         begun = SYSTEM_CLOCK.now()
         marks = [f"fault-{number}", f"in-effect-{number}", f"ended-{number}"]
@@ -199,11 +209,13 @@ class FaultRunner:
                 with self._unless_reverted(fault):
                     proof = fault.verify_injected(cluster, within)
         except BaseException as error:
-            self._undo(fault, intent.name)
+            self._undo(fault, intent)
             if isinstance(error, Exception):
                 self._stop.demand(although_cleaning=True)
             raise
-        injection = Injection(fault, intent.name, original, proof, *marks, until=begun + fault.seconds)
+        injection = Injection(
+            fault, intent.name, original, proof, *marks, until=begun + lasts, remedies=intent.remedies
+        )
         self.open.append(injection)
         return injection
 
@@ -225,15 +237,30 @@ class FaultRunner:
             raise
 
     def _undone(self, fault: Fault) -> list[str]:
-        """Names of the patched objects that are back in their original state."""
+        """Names of the patched objects that no longer have the fault."""
         try:
+            if isinstance(fault, Watched):
+                return fault.undone(self._cluster)
             return [one.name for one in fault.remedies() if isinstance(one, ByPatch) and one.is_done(self._cluster)]
         except ApiError:  # unknown; the next API call reports the error
             return []
 
+    def _with_owners(self, remedy: Remedy) -> Remedy:
+        if not isinstance(remedy, ByPatch) or remedy.owners is not None:
+            return remedy
+        metadata = self._cluster.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]
+        return replace(remedy, owners=metadata.get("managedFields", []))
+
+    def _revert(self, fault: Fault, remedies: Sequence[Remedy]) -> None:
+        """A fault of a step or plugin restores only values."""
+        self._stop.revert(fault, self._cluster)
+        for remedy in remedies:
+            if isinstance(remedy, ByPatch):
+                remedy.apply(self._cluster, values=False)
+
     def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
         """Reverts a fault, verifies that, and deletes its intent. Returns the evidence."""
-        self._stop.revert(injection.fault, self._cluster)
+        self._revert(injection.fault, injection.remedies)
         proof = injection.fault.verify_reverted(self._cluster, within)
         _mark(marking, injection.ended)
         intents.remove(self._cluster, injection.intent)
@@ -248,11 +275,11 @@ class FaultRunner:
                 stack.callback(lambda one: seen.append(self.end(one, within=within)), injection)
         return seen
 
-    def _undo(self, fault: Fault, intent: str) -> None:
+    def _undo(self, fault: Fault, intent: Intent) -> None:
         """After a failed injection: best effort now; the intent stays for the janitor when even that fails."""
         with contextlib.suppress(Exception):
-            self._stop.revert(fault, self._cluster)
-            intents.remove(self._cluster, intent)
+            self._revert(fault, intent.remedies)
+            intents.remove(self._cluster, intent.name)
 
 
 def reach_of(fault: Fault) -> Reach:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ClusterProvider, NodeFaults
@@ -15,9 +17,10 @@ _OBSERVED_S = 1.0  # until a controller knows its restored template, and makes n
 _ENDS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an intent may name
 
 
-def halt(cluster: Cluster, platform: ClusterProvider) -> list[str]:
-    """Reverts open faults and deletes their intents; returns a line for each. A failed revert keeps its intent."""
-    return [_revert(cluster, platform.node_faults, intent) for intent in intents.read_all(cluster)]
+def halt(cluster: Cluster, platform: ClusterProvider, only: Sequence[Intent] | None = None) -> list[str]:
+    """Reverts all open faults, or `only` those; returns a line for each. Only a failed revert keeps its intent."""
+    chosen = intents.read_all(cluster) if only is None else only
+    return [_revert(cluster, platform.node_faults, intent) for intent in chosen]
 
 
 def _revert(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> str:
@@ -49,7 +52,7 @@ def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> 
     if isinstance(remedy, ByDeletion):
         SYSTEM_CLOCK.sleep(_OBSERVED_S)
         remedy.apply(cluster)
-        return True, f"the pods with {remedy.labels} are deleted"
+        return True, f"the defective pods with {remedy.labels} are deleted"
     return _command(cluster, remedy)
 
 
@@ -75,5 +78,5 @@ def _patch(cluster: Cluster, remedy: ByPatch) -> tuple[bool, str]:
         found = ""
     if found != remedy.uid:
         return True, f"{remedy.kind} {remedy.name} was replaced meanwhile"
-    cluster.patch(remedy.kind, remedy.name, list(remedy.patch), remedy.namespace, how="json")
+    remedy.apply(cluster)
     return True, f"{remedy.kind} {remedy.name} is as it was"

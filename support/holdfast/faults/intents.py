@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from holdfast.faults.janitor_agent import restoring
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
+from holdfast.kube.errors import Conflict, NotFound
 from holdfast.kube.kinds import kind_of
 from holdfast.observer.install import NAMESPACE
 
@@ -60,19 +62,45 @@ class ByItself:
 
 @dataclass(frozen=True, slots=True)
 class ByPatch:
-    """Reverted by a JSON patch, unless the object has been replaced."""
+    """Reverted by a JSON patch, unless the object has been replaced; its fields then return to their managers."""
 
     namespace: str
     kind: str  # as the cluster client calls it, such as deployments
     name: str
     uid: str
     patch: Sequence[Json]  # a JSON patch
+    # The object's managedFields before the fault; FaultRunner reads them if the fault has not.
+    owners: Sequence[Json] | None = field(default=None, kw_only=True)
+    sets: Any = field(default=None, kw_only=True)  # what the fault asks for at the patch's path
 
     def is_done(self, cluster: Cluster) -> bool:
         """Whether the object is in its original state already. Raises ApiError."""
         body = cluster.get(self.kind, self.name, self.namespace)
-        as_before = all(_at(body, one["path"]) == one["value"] for one in self.patch)
+        as_before = all(restoring.value_at(body, one["path"]) == one.get("value") for one in self.patch)
         return as_before and bool(body["metadata"]["uid"] == self.uid)
+
+    def is_restored(self, body: Json) -> bool:
+        """Whether this object has no value left that `apply` would take back."""
+        return not restoring.values_back(body, asdict(self))
+
+    def apply(self, cluster: Cluster, *, values: bool = True) -> None:
+        """Without `values`, only hands the fields back. Idempotent. Raises ApiError."""
+
+        def read() -> Json | None:
+            try:
+                return cluster.get(self.kind, self.name, self.namespace)
+            except NotFound:
+                return None
+
+        def write(patch: list[Json]) -> str:
+            try:
+                cluster.patch(self.kind, self.name, patch, self.namespace, how="json")
+            except Conflict as error:
+                return error.message
+            return ""
+
+        if problem := restoring.restore(asdict(self), read, write, values=values):
+            raise Conflict(409, "Conflict", problem)
 
     def data(self) -> Json:
         return {"by": "patch", **asdict(self), "path": kind_of(self.kind).path(self.namespace, self.name)}
@@ -84,10 +112,16 @@ class ByDeletion:
 
     namespace: str
     labels: str
+    marks: Sequence[str] = field(default=(), kw_only=True)  # values that only the spec of such a pod has
+
+    def pods(self, cluster: Cluster) -> list[Json]:
+        labelled = cluster.list("pods", self.namespace, self.labels)
+        return [pod for pod in labelled if restoring.is_defective(pod, asdict(self))]
 
     def apply(self, cluster: Cluster) -> None:
-        for pod in cluster.list("pods", self.namespace, self.labels):
-            cluster.delete("pods", pod["metadata"]["name"], self.namespace)
+        for pod in self.pods(cluster):
+            if "deletionTimestamp" not in pod["metadata"]:  # else its name may be its successor's by now
+                cluster.delete("pods", pod["metadata"]["name"], self.namespace)
 
     def data(self) -> Json:
         return {"by": "deletion", **asdict(self)}
@@ -102,14 +136,6 @@ class ByJob:
 
     def data(self) -> Json:
         return {"by": "job", **asdict(self)}
-
-
-def _at(body: Json, path: str) -> Any:
-    """The value at a JSON pointer, or None."""
-    found: Any = body
-    for key in path.strip("/").split("/"):
-        found = (found or {}).get(key)
-    return found
 
 
 Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByJob | ByItself
@@ -191,9 +217,10 @@ def _remedy(told: Json) -> Remedy:
     if told["by"] == "platform":
         return ByPlatform(told["end"], told["machine"])
     if told["by"] == "patch":
-        return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"])
+        more = {key: told.get(key) for key in ("owners", "sets")}
+        return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"], **more)
     if told["by"] == "deletion":
-        return ByDeletion(told["namespace"], told["labels"])
+        return ByDeletion(told["namespace"], told["labels"], marks=tuple(told.get("marks", ())))
     if told["by"] == "job":
         return ByJob(told["namespace"], told["name"])
     return ByItself(told.get("why", ""))

@@ -10,7 +10,8 @@ from hamcrest import equal_to
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.clients.reachability import Outcome, Way, knock, try_targets
-from holdfast.faults.intents import ByPatch, Remedy
+from holdfast.faults.changes import Change, undone
+from holdfast.faults.intents import Remedy
 from holdfast.faults.processes import Place
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube import Json
@@ -19,7 +20,6 @@ from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
 
 _KIND = "networkpolicies"
-_INGRESS = "/spec/ingress"
 _CONNECT_S = 2.0  # seconds for one new connection inside the cluster, which takes milliseconds
 _CLOSED_S = 15.0  # seconds until a changed policy holds everywhere; two are promised by the embedded platform
 _COMMAND_S = 10.0  # seconds for a command that ends connections
@@ -31,14 +31,6 @@ class ConnectionKill:
 
     place: Place
     command: Sequence[str]
-
-
-@dataclass(frozen=True, slots=True)
-class _Policy:
-    name: str
-    uid: str
-    before: Sequence[Json]
-    without: Sequence[Json]
 
 
 @dataclass(slots=True)
@@ -55,7 +47,7 @@ class PolicyPartition:
     severing: Sequence[ConnectionKill]
     seconds: float
     kind: str = field(default="parts-cut-off", init=False)
-    _policies: list[_Policy] = field(default_factory=list, init=False)
+    _policies: list[Change] = field(default_factory=list, init=False)
 
     @property
     def target(self) -> str:
@@ -71,8 +63,8 @@ class PolicyPartition:
     def precheck(self, cluster: Cluster) -> str:
         """A NetworkPolicy admits them and all targets are reachable. Saves the original rules."""
         found = [body for body in cluster.list(_KIND, self.namespace) if self._concerned(body)]
-        policies = [_read(body, self.who) for body in found]
-        self._policies = [one for one in policies if one.before != one.without]
+        policies = [self._change(body) for body in found if body["spec"].get("ingress")]
+        self._policies = [one for one in policies if one.original != one.sets]
         if not self._policies:
             raise unsafe_target(
                 f"No NetworkPolicy has an ingress rule from {_selector(self.who)} to {_selector(self.to_whom)}.",
@@ -84,12 +76,15 @@ class PolicyPartition:
         return f"let in by {', '.join(one.name for one in self._policies)}"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [ByPatch(self.namespace, _KIND, one.name, one.uid, _replace(one.before)) for one in self._policies]
+        return [one.remedy for one in self._policies]
+
+    def undone(self, cluster: Cluster) -> list[str]:
+        return undone(self._policies, cluster)
 
     def inject(self, cluster: Cluster) -> None:
         """Patches the policies, waits until they are enforced, and kills established connections."""
         for policy in self._policies:
-            cluster.patch(_KIND, policy.name, _replace(policy.without), self.namespace, how="json")
+            policy.make(cluster)
         everywhere = equal_to(len(self.places) * len(self.ways))
         seen(lambda _: len(self._closed(cluster)), everywhere, _CLOSED_S, f"{self.target}: every way must be closed")
         for one in self.severing:
@@ -106,8 +101,7 @@ class PolicyPartition:
     def revert(self, cluster: Cluster) -> None:
         """Restores the policies. Idempotent."""
         for policy in self._policies:
-            if cluster.get(_KIND, policy.name, self.namespace)["spec"].get("ingress", []) != policy.before:
-                cluster.patch(_KIND, policy.name, _replace(policy.before), self.namespace, how="json")
+            policy.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         def look(_: Deadline) -> list[str]:
@@ -115,6 +109,10 @@ class PolicyPartition:
 
         seen(look, equal_to([]), within, f"{self.target}: every way must be open again")
         return f"{_selector(self.who)} is let in again"
+
+    def _change(self, body: Json) -> Change:
+        rules = [without(rule, self.who) for rule in body["spec"]["ingress"]]
+        return Change(self.namespace, _KIND, body, "ingress", rules)
 
     def _concerned(self, body: Json) -> bool:
         types = body["spec"].get("policyTypes") or ["Ingress"]
@@ -130,11 +128,6 @@ class PolicyPartition:
                 raise FaultFailed(f"{place}: {invalid[0]}")
             found += [f"{place.pod} to {one.way.name}" for one in tried if one.outcome is Outcome.BLOCKED]
         return found
-
-
-def _read(body: Json, who: Mapping[str, str]) -> _Policy:
-    rules = body["spec"].get("ingress") or []
-    return _Policy(body["metadata"]["name"], body["metadata"]["uid"], rules, [without(rule, who) for rule in rules])
 
 
 def without(rule: Json, who: Mapping[str, str]) -> Json:
@@ -160,10 +153,6 @@ def _may_mean(selector: Json, who: Mapping[str, str]) -> bool:
     labels = {key: value for key, value in (selector.get("matchLabels") or {}).items() if key in who}
     terms = [term for term in selector.get("matchExpressions") or [] if term["key"] in who]
     return selects({"matchLabels": labels, "matchExpressions": terms}, who)
-
-
-def _replace(rules: Sequence[Json]) -> list[Json]:
-    return [{"op": "replace", "path": _INGRESS, "value": list(rules)}]
 
 
 def _selector(labels: Mapping[str, str]) -> str:

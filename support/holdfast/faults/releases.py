@@ -1,18 +1,18 @@
-"""A rollout as a fault: patches a workload's pod template, and restores it exactly."""
+"""A rollout as a fault: patches a workload's pod template, and takes that back."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import Any
 
-from hamcrest import equal_to
+from hamcrest import empty, equal_to, is_not
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
+from holdfast.faults.changes import Change, undone
 from holdfast.faults.guards import refuse_paused
-from holdfast.faults.intents import ByDeletion, ByPatch, Remedy
-from holdfast.faults.proof import seen
+from holdfast.faults.intents import ByDeletion, Remedy
+from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
@@ -21,7 +21,8 @@ from holdfast.kube.workloads import desired_of
 
 DEFECTIVE = {"holdfast.dev/defective": "true"}  # on the pods of a release that is not meant to start
 _DEPLOYMENTS, _REPLICA_SETS = "deployments", "replicasets"
-_TEMPLATE = "/spec/template"
+# Why a container waits when its image cannot be had; a pull that is still under way is ContainerCreating.
+_NO_IMAGE = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "ImageInspectError", "RegistryUnavailable")
 
 
 @dataclass(slots=True)
@@ -36,7 +37,7 @@ class Released:
     workload: str = field(default=_DEPLOYMENTS, kw_only=True)  # its kind
     others: Sequence[str] = field(default=(), kw_only=True)  # of that kind, which are released with it
     kind: str = field(default="released", init=False)
-    _before: dict[str, Json] = field(default_factory=dict, init=False)  # each object by its name
+    _changes: Sequence[Change] = field(default=(), init=False)  # one for each object
     _history: Sequence[str] = field(default=(), init=False)  # the ReplicaSets of before
 
     @property
@@ -49,8 +50,9 @@ class Released:
 
     def precheck(self, cluster: Cluster) -> str:
         """None is paused or mid-rollout. Saves the templates."""
-        for name in (self.deployment, *self.others):
-            body = self._before[name] = cluster.get(self.workload, name, self.namespace)
+        bodies = {name: cluster.get(self.workload, name, self.namespace) for name in (self.deployment, *self.others)}
+        self._changes = [Change(self.namespace, self.workload, one, "template", self.change) for one in bodies.values()]
+        for name, body in bodies.items():
             refuse_paused(body, self.namespace)
             if not rolled_out(body):
                 raise unsafe_target(
@@ -58,34 +60,54 @@ class Released:
                     f"Wait for it: kubectl -n {self.namespace} rollout status {self.workload[:-1]}/{name}",
                 )
         self._history = [one["metadata"]["name"] for one in self._replica_sets(cluster)]
-        metadata = self._before[self.deployment]["metadata"]
+        metadata = bodies[self.deployment]["metadata"]
         return f"revision {metadata.get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
 
     def remedies(self) -> Sequence[Remedy]:
-        uids = {name: body["metadata"]["uid"] for name, body in self._before.items()}
-        patches = [ByPatch(self.namespace, self.workload, name, uid, self._back(name)) for name, uid in uids.items()]
-        return [*patches, *self._stuck]
+        return [*(one.remedy for one in self._changes), *self._stuck]
+
+    def undone(self, cluster: Cluster) -> list[str]:
+        return undone(self._changes, cluster)
 
     def inject(self, cluster: Cluster) -> None:
-        """Only the patch response distinguishes a no-op from a change that is reverted at once."""
-        body = {"spec": {"template": self.change}}
-        for name in (self.deployment, *self.others):
-            if self._is_original(name, cluster.patch(self.workload, name, body, self.namespace, how="strategic")):
+        """May be called again with another `change`."""
+        for one in self._changes:
+            one.sets = self.change
+            one.make(cluster, "strategic")
+            if not one.made:
                 raise unsafe_target(
-                    f"Not judged: {name} is described as before, although {self.what} was released.",
+                    f"Not judged: {one.name} is described as before, although {self.what} was released.",
                     "Let it run its usual version, and let no webhook take changes back.",
                 )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The template is another one and the cluster has begun to roll it out."""
-        seen(self._observed(cluster, same=False), equal_to(True), within, f"{self.target} must be rolled out")
-        return f"{self.what} is being rolled out in {self._names}"
+        """The cluster has begun to roll the change out. Of a defective version, a pod shows the defect."""
+
+        def begun(_: Deadline) -> bool:
+            bodies = [(one, one.read(cluster)) for one in self._changes]
+            return all(_is_observed(body) and not one.is_undone(body) for one, body in bodies)
+
+        seen(begun, equal_to(True), within, f"{self.target} must be rolled out")
+        proof = f"{self.what} is being rolled out in {self._names}"
+        return f"{proof}; {self._show_defect(cluster, within)}" if self._defective else proof
+
+    def _show_defect(self, cluster: Cluster, within: float) -> str:
+        """Old pods may have to stop first."""
+        pulled = [one["name"] for one in self._containers if "image" in one]
+
+        def look(_: Deadline) -> list[str]:
+            if names := self.undone(cluster):
+                raise FaultFailed(f"{names[0]} no longer has {self.what}")
+            return list(filter(None, (_defect_of(pod, pulled) for pod in self._defective_pods.pods(cluster))))
+
+        grace = max(one.original["spec"].get("terminationGracePeriodSeconds", 0) for one in self._changes)
+        wanted = "wait for its image" if pulled else "be made"
+        return seen(look, is_not(empty()), within + grace, f"A pod of {self.target} must {wanted}")[0]
 
     def revert(self, cluster: Cluster) -> None:
-        """Restores the template. Idempotent."""
-        for name in self._before:
-            if not self._is_original(name, cluster.get(self.workload, name, self.namespace)):
-                cluster.patch(self.workload, name, self._back(name), self.namespace, how="json")
+        """Restores the template, but for what others have changed in it meanwhile. Idempotent."""
+        for one in self._changes:
+            one.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """The template is restored and its rollout has begun.
@@ -93,9 +115,15 @@ class Released:
         Then deletes the fault's ReplicaSet if it has no Ready pods, or `kubectl rollout undo` would lead to it. Any
         sooner, the controller would recreate it.
         """
-        seen(self._observed(cluster, same=True), equal_to(True), within, f"{self.target} must be taken back")
+
+        def back(_: Deadline) -> bool:
+            bodies = [(one, one.read(cluster)) for one in self._changes]
+            return all(_is_observed(body) and one.remedy.is_restored(body) for one, body in bodies)
+
+        seen(back, equal_to(True), within, f"{self.target} must be taken back")
         for one in self._replica_sets(cluster):
-            if one["metadata"]["name"] not in self._history and not one.get("status", {}).get("readyReplicas"):
+            is_new = one["metadata"]["name"] not in self._history and not one.get("status", {}).get("readyReplicas")
+            if is_new and any(change.is_in(one, cluster) for change in self._changes):
                 cluster.delete(_REPLICA_SETS, one["metadata"]["name"], self.namespace)
         for remedy in self._stuck:
             remedy.apply(cluster)
@@ -106,32 +134,42 @@ class Released:
         return " + ".join((self.deployment, *self.others))
 
     @property
+    def _defective(self) -> bool:
+        return bool(DEFECTIVE.items() <= self.change.get("metadata", {}).get("labels", {}).items())
+
+    @property
+    def _containers(self) -> list[Json]:
+        return list(self.change.get("spec", {}).get("containers", []))
+
+    @property
+    def _defective_pods(self) -> ByDeletion:
+        """They are known by the images and variables that the change sets; of an image, by its digest if it has one."""
+        images = [one["image"].rpartition("@")[2] for one in self._containers if one.get("image")]
+        values = [one["value"] for each in self._containers for one in each.get("env", []) if one.get("value")]
+        return ByDeletion(self.namespace, as_text({"matchLabels": DEFECTIVE}), marks=(*images, *values))
+
+    @property
     def _stuck(self) -> list[ByDeletion]:
         """A StatefulSet waits for a pod that cannot start for ever, also after its template was restored."""
-        labels = self.change.get("metadata", {}).get("labels", {})
-        waits = self.workload == "statefulsets" and DEFECTIVE.items() <= labels.items()
-        return [ByDeletion(self.namespace, as_text({"matchLabels": DEFECTIVE}))] if waits else []
+        return [self._defective_pods] if self.workload == "statefulsets" and self._defective else []
 
     def _replica_sets(self, cluster: Cluster) -> list[Json]:
-        uids = {body["metadata"]["uid"] for body in self._before.values()}
+        uids = {one.before["metadata"]["uid"] for one in self._changes}
         return [
             one
             for one in cluster.list(_REPLICA_SETS, self.namespace)
             if any(owner.get("uid") in uids for owner in one["metadata"].get("ownerReferences", []))
         ]
 
-    def _back(self, name: str) -> list[Json]:
-        return [{"op": "replace", "path": _TEMPLATE, "value": self._before[name]["spec"]["template"]}]
 
-    def _is_original(self, name: str, body: Json) -> bool:
-        return name in self._before and body["spec"]["template"] == self._before[name]["spec"]["template"]
-
-    def _observed(self, cluster: Cluster, *, same: bool) -> Any:
-        def look(_: Deadline) -> bool:
-            bodies = {name: cluster.get(self.workload, name, self.namespace) for name in self._before}
-            return all(self._is_original(name, body) is same and _is_observed(body) for name, body in bodies.items())
-
-        return look
+def _defect_of(pod: Json, pulled: Sequence[str]) -> str:
+    """What shows that this pod is defective, or "". `pulled`: the containers whose image cannot be had."""
+    name = pod["metadata"]["name"]
+    for status in pod.get("status", {}).get("containerStatuses", []):
+        reason = status.get("state", {}).get("waiting", {}).get("reason")
+        if status["name"] in pulled and reason in _NO_IMAGE:
+            return f"{name} waits for its image ({reason})"
+    return "" if pulled else f"{name} has the defect"
 
 
 def _is_observed(body: Json) -> bool:

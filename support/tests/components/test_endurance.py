@@ -101,8 +101,10 @@ def test_pauses_of_a_failing_service_are_read_from_its_calls(monkeypatch: pytest
 def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: pytest.MonkeyPatch) -> None:
     open_: list[Injection] = []
     patched: list[Any] = []
+    till = {"metadata": {"name": "till", "uid": "1", "generation": 0}, "spec": {"replicas": 0, "template": {}}}
 
     def inject(fault: Released, *_: Any, **__: Any) -> None:
+        fault.precheck(system.cluster)
         open_.append(Injection(fault, "", "", "", "", "", ""))
 
     def patch(*asked: Any, **_: Any) -> Any:
@@ -116,7 +118,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         profile=fake(entry=lambda _: fake(name="till", container="till")),
         namespace="shop",
         unserved=list,
-        cluster=fake(patch=patch),
+        cluster=fake(patch=patch, get=lambda *_: till, list=lambda *_: []),
     )
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))
     overrides.change(world, "till", {"SHARE": "10"}, "a tenth")

@@ -44,7 +44,7 @@ _REPLACED = replace(SAMPLE, living=["a", "b", "d"], ready=["a", "b", "d"])
 
 
 def sized(size: int, generation: int) -> dict[str, Any]:
-    return {"metadata": {"name": "django", "generation": generation}, "spec": {"replicas": size}}
+    return {"metadata": {"name": "django", "uid": "1", "generation": generation}, "spec": {"replicas": size}}
 
 
 def test_a_size_set_by_hand_is_proved_by_a_change_and_put_back_unless_it_was_corrected() -> None:

@@ -136,6 +136,12 @@ def ready_pod(name: str, *, ready: bool = True, container: str = "postgres", own
     }
 
 
+def waiting_pod(name: str, labels: Json, container: Json, reason: str = "ImagePullBackOff") -> Json:
+    """A pod whose container has not started."""
+    status = {"containerStatuses": [{"name": container["name"], "state": {"waiting": {"reason": reason}}}]}
+    return {"metadata": {"name": name, "labels": labels}, "spec": {"containers": [container]}, "status": status}
+
+
 def machine(name: str, *, control_plane: bool = False, ready: bool = True) -> Json:
     """A machine of the cluster."""
     labels = {"node-role.kubernetes.io/control-plane": ""} if control_plane else {}

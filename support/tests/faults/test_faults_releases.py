@@ -67,15 +67,20 @@ def test_a_version_that_could_not_start_leaves_the_history() -> None:
     cluster = deployed()
     own = cluster.get("deployments", "till", "shop")["metadata"]["uid"]
 
-    def version(name: str, ready: int, owner: str = own) -> None:
+    def version(name: str, ready: int, owner: str = own, template: Any = CHANGE) -> None:
         metadata = {"name": name, "ownerReferences": [{"kind": "Deployment", "name": "till", "uid": owner}]}
-        cluster.put("replicasets", {"metadata": metadata, "status": {"readyReplicas": ready}}, "shop")
+        cluster.put(
+            "replicasets",
+            {"metadata": metadata, "spec": {"template": template}, "status": {"readyReplicas": ready}},
+            "shop",
+        )
 
     version("of-last-year", 0)
     faults = runner(cluster)
     injection = faults.inject(release(), within=0.1)
     version("cannot-start", 0)
     version("still-serves", 1)
+    version("the-teams-next", 0, template={"spec": {"containers": [{"name": "till", "image": "till:3"}]}})
     version("of-another", 0, owner="another")
     faults.end(injection)
     assert [one for one in cluster.mutations if "replicasets" in one] == ["delete replicasets cannot-start"]

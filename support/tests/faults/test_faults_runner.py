@@ -75,7 +75,8 @@ def test_the_intent_is_written_before_and_removed_after_the_fault() -> None:
 def test_a_fault_that_took_long_to_inject_is_mended_so_much_later(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, slow = shop(), MagicMock(kind="parts-cut-off", target="db", seconds=30)
     slow.precheck.return_value = "open"
-    slow.remedies.return_value = [ByPatch("shop", "networkpolicies", "db", "uid", [])]
+    slow.remedies.return_value = [ByPatch("shop", "networkpolicies", "db", "uid", [], owners=[])]
+    slow.undone.return_value = []
     monkeypatch.setattr("holdfast.faults.base.SYSTEM_CLOCK", MagicMock(now=lambda: 14.0 * slow.inject.call_count))
     FaultRunner(cluster.as_cluster(), MagicMock(), "run").inject(slow)
     assert [one.seconds for one in read_all(cluster.as_cluster())] == [14 + 30 + 10]  # the last: past its end

@@ -10,14 +10,16 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByDeletion, ByPatch, read_all
+from holdfast.faults.proof import FaultFailed
 from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.profiles.model import Workload
-from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
+from support.tests.fakes.faults_fakes import FakeCluster, shop, waiting_pod
 from support.tests.faults.test_faults_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
 
 BROKEN = CHANGE | {"metadata": {"labels": DEFECTIVE}}
+(WORKING,), (MISSING,) = TEMPLATE["spec"]["containers"], CHANGE["spec"]["containers"]
 _COUNTS = ("desiredNumberScheduled", "currentNumberScheduled", "updatedNumberScheduled", "numberAvailable")
 DAEMONS = dict.fromkeys(_COUNTS, 3) | {"observedGeneration": 1}
 
@@ -101,12 +103,13 @@ def test_the_pod_that_a_statefulset_would_wait_for_is_deleted_after_the_template
 ) -> None:
     monkeypatch.setattr("holdfast.faults.halt._OBSERVED_S", 0.0)
     cluster = having("statefulsets", "till")
+    cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING), "shop")
+    cluster.put("pods", waiting_pod("healed", DEFECTIVE, WORKING, "ContainerCreating"), "shop")
     faults = runner(cluster)
     injection = faults.inject(release("statefulsets", BROKEN), within=0.1)
-    assert read_all(cluster.as_cluster())[0].remedies[-1] == ByDeletion("shop", "holdfast.dev/defective=true")
-    stuck = ready_pod("till-1", ready=False)
-    stuck["metadata"]["labels"] = DEFECTIVE
-    cluster.put("pods", stuck, "shop")
+    assert injection.proof.endswith("till-1 waits for its image (ImagePullBackOff)")
+    recorded = read_all(cluster.as_cluster())[0].remedies[-1]
+    assert recorded == ByDeletion("shop", "holdfast.dev/defective=true", marks=("till:2",))
     cluster.mutations.clear()
     if by_halt:
         halt(cluster.as_cluster(), NoMachines())  # type: ignore[arg-type]
@@ -114,7 +117,27 @@ def test_the_pod_that_a_statefulset_would_wait_for_is_deleted_after_the_template
         faults.end(injection)
     changes = [one for one in cluster.mutations if "configmaps" not in one and "leases" not in one]
     assert changes[:2] == ["patch statefulsets", "delete pods till-1"]
-    assert [pod["metadata"]["name"] for pod in cluster.list("pods", "shop")] == ["db-0", "db-1", "db-2"]
+    assert [pod["metadata"]["name"] for pod in cluster.list("pods", "shop")] == ["db-0", "db-1", "db-2", "healed"]
+
+
+@pytest.mark.parametrize(("container", "reason"), [(WORKING, "ImagePullBackOff"), (MISSING, "ContainerCreating")])
+def test_a_missing_image_is_proved_only_by_a_pod_that_cannot_get_it(container: Json, reason: str) -> None:
+    cluster = having("deployments", "till")
+    cluster.put("pods", waiting_pod("till-1", DEFECTIVE, container, reason), "shop")
+    with pytest.raises(FaultFailed, match="must wait for its image"):
+        runner(cluster).inject(release("deployments", BROKEN), within=0.01)
+    assert templates(cluster, "deployments") == [TEMPLATE]
+
+
+def test_a_self_heal_that_leaves_the_label_is_noticed() -> None:
+    cluster = having("deployments", "till")
+    cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING), "shop")
+    faults = runner(cluster)
+    faults.inject(release("deployments", BROKEN), within=0.1)
+    faults.demand_effect()
+    cluster.objects["deployments", "shop", "till"]["spec"]["template"] = BROKEN | TEMPLATE
+    with pytest.raises(Refusal, match="Not judged: somebody else has put till back"):
+        faults.demand_effect()
 
 
 @pytest.mark.parametrize("kind", ["deployments", "daemonsets"])

@@ -7,9 +7,11 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from .api import Api, Json, is_ready
+from .restoring import MANAGER, is_defective, restore
 
 PLATFORM_S = 60.0  # how long to keep an unreachable observer's run, or the overdue intent of an unreadable node
 
@@ -72,17 +74,17 @@ class Reverter:
         return is_ready(node) if node else None
 
     def _patch(self, remedy: Mapping[str, Any]) -> str:
-        found = self.api.get(remedy["path"])
-        if found is None or found["metadata"]["uid"] != remedy["uid"]:
-            return ""  # another object of that name: it was never changed
-        return self.api.patch(remedy["path"], remedy["patch"])
+        path = remedy["path"]
+        return restore(remedy, lambda: self.api.get(path), partial(self.api.patch, f"{path}?fieldManager={MANAGER}"))
 
     def _delete(self, remedy: Mapping[str, Any]) -> str:
         """Done only when a later poll finds none: a controller may make another before it knows of the patch."""
         path = f"/api/v1/namespaces/{remedy['namespace']}/pods"
-        names = [pod["metadata"]["name"] for pod in self.api.list(path, remedy["labels"])[0]]
-        for name in names:
-            self.api.delete(f"{path}/{name}")
+        pods = [pod["metadata"] for pod in self.api.list(path, remedy["labels"])[0] if is_defective(pod, remedy)]
+        for pod in pods:
+            if "deletionTimestamp" not in pod:  # else its name may be its successor's by now
+                self.api.delete(f"{path}/{pod['name']}")
+        names = [pod["name"] for pod in pods]
         return f"{', '.join(names)} must be gone" if names else ""
 
     def delete_job(self, name: str) -> None:

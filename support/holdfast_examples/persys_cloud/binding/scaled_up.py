@@ -7,8 +7,10 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.faults.intents import ByPatch, Remedy
+from holdfast.faults.changes import Change, undone
+from holdfast.faults.intents import Remedy
 from holdfast.faults.proof import seen
+from holdfast.faults.sizes import resized
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
@@ -22,7 +24,7 @@ class ScaledUp:
     seconds: float
     kind: str = field(default="instance-added", init=False)
     _size: int = field(default=0, init=False)
-    _uid: str = field(default="", init=False)
+    _change: Change = field(init=False, repr=False, compare=False)
 
     @property
     def target(self) -> str:
@@ -38,15 +40,18 @@ class ScaledUp:
 
     def precheck(self, cluster: Cluster) -> str:
         body = cluster.get("statefulsets", self.name, self.namespace)
-        self._size, self._uid = int(body["spec"].get("replicas", 1)), body["metadata"]["uid"]
+        self._size = int(body["spec"]["replicas"])
+        self._change = resized(self.namespace, "statefulsets", body, self._size + 1)
         return f"{self._size} instances"
 
     def remedies(self) -> Sequence[Remedy]:
-        patch = [{"op": "replace", "path": "/spec/replicas", "value": self._size}]
-        return [ByPatch(self.namespace, "statefulsets", self.name, self._uid, patch)]
+        return [self._change.remedy]
+
+    def undone(self, cluster: Cluster) -> list[str]:
+        return undone([self._change], cluster)
 
     def inject(self, cluster: Cluster) -> None:
-        cluster.patch("statefulsets", self.name, {"spec": {"replicas": self._size + 1}}, self.namespace)
+        self._change.make(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """The new pod exists; its readiness is for the scenario to judge."""
@@ -54,7 +59,7 @@ class ScaledUp:
         return f"{self.added} was made"
 
     def revert(self, cluster: Cluster) -> None:
-        cluster.patch("statefulsets", self.name, {"spec": {"replicas": self._size}}, self.namespace)
+        self._change.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         seen(lambda _: self._exists(cluster), equal_to(False), within, f"{self.added} must be gone")

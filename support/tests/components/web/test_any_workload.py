@@ -22,6 +22,7 @@ from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.workloads import rollout
 from support.tests.components.web.test_any_website import SPACE, Home, watch, world_of
+from support.tests.fakes.faults_fakes import waiting_pod
 
 SITE = """
 promises: [web]
@@ -42,6 +43,11 @@ def home() -> Home:
 
 def served_by(folder: Path, home: Home, entry: str) -> World:
     return world_of(folder, home, SITE % entry)
+
+
+def release_without_image(world: World, home: Home) -> rollout.Release:
+    home.put("pods", waiting_pod("new", DEFECTIVE, {"name": "server", "image": rollout.missing_image("")}), SPACE)
+    return rollout.release_defect("a program that cannot be downloaded", world)
 
 
 def owned_by(home: Home, kind: str, *, directly: bool) -> Json:
@@ -148,7 +154,7 @@ def test_every_old_pod_counts_while_a_version_cannot_start(tmp_path: Path, home:
     ]
     world = served_by(tmp_path, home, entry)
     watch(world)
-    world.things.put(rollout.release_defect("a program that cannot be downloaded", world))
+    world.things.put(release_without_image(world, home))
     del home.objects["pods", SPACE, "notes-1"]
     with pytest.raises(AssertionError, match=f"{told} old pods serve"):
         rollout.demand_stuck(world, 1)
@@ -158,7 +164,7 @@ def test_the_pods_of_a_version_that_cannot_start_are_marked(tmp_path: Path, home
     in_place(home, "StatefulSet")
     world = served_by(tmp_path, home, "statefulset: notes, replicas: 2")
     watch(world)
-    rollout.release_defect("a program that cannot be downloaded", world)
+    release_without_image(world, home)
     assert home.get("statefulsets", "notes", SPACE)["spec"]["template"]["metadata"]["labels"] == DEFECTIVE
 
 
