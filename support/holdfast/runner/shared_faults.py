@@ -6,6 +6,7 @@ A selection runs only the Then steps of the promises that it asks for, and a red
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import pairwise
 from typing import Any
@@ -14,6 +15,8 @@ from holdfast.base.catalogue import promises
 from holdfast.base.errors import Refusal
 from holdfast.profiles.names import GENERAL
 from holdfast.report.labels import promise_of, system_of
+from holdfast.runner.earlier_selections import fits, narrow
+from holdfast.runner.order import is_chosen
 
 
 class EachPromise:
@@ -60,6 +63,8 @@ def divide(features: Iterable[Any], config: Any) -> None:
                 _keep(scenario, (selection.asks_for(tags) or {*found}) & (_named(scenario, config) or {*found}))
         elif isinstance(selection, EachPromise) and selection.check(tags) and not selection.plain.check(tags):
             scenario.mark_skipped()  # its promises cannot be told apart
+        if _is_general(scenario) and is_chosen(scenario, config) and (told := narrow(scenario, tags, config)):
+            sys.stdout.write(f"{told}\n")
 
 
 def renamed(names: Sequence[str]) -> list[str]:
@@ -100,14 +105,14 @@ def _formerly(names: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Promise and today's name of each earlier scenario with one of these names."""
     for promise in promises().values():
         for old, new in promise.formerly.items():
-            if any(name in old or re.search(name, old) for name in names):
+            if any(fits(name, [old]) for name in names):
                 yield promise.id, new
 
 
 def _named(scenario: Any, config: Any) -> set[str]:
     """The promises of the earlier scenarios that --name has selected; empty, for all, when it fits today's name."""
     names = config.name or ()
-    if any(name in scenario.name or re.search(name, scenario.name) for name in names):
+    if any(fits(name, [scenario.name]) for name in names):
         return set()
     return {promise for promise, new in _formerly(names) if new == scenario.name}
 

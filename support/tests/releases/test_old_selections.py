@@ -1,0 +1,137 @@
+"""A --name or --tags that worked in release 15a9604 breaks no more today, and checks what it did."""
+
+from __future__ import annotations
+
+import copy
+import re
+from itertools import combinations
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from behave.tag_expression import make_tag_expression
+
+from holdfast.base.feature_files import read
+from holdfast.runner import earlier_selections, shared_faults
+from holdfast.runner.order import harm_of, is_chosen
+from holdfast.runner.reading.selection import choose_as_reported, settings_of
+from holdfast.runner.tags import spelt_out
+from support.tests.releases.frozen import CHECKOUT, unpack
+
+RESTART, READ_BACK = "every database is restarted", "has confirmed is still there"
+OUTAGES = {RESTART, "every part of the cache is killed without warning"}
+# Later scenarios that run only with a key that no profile had, or for a store whose failover scenarios are skipped.
+GATES = {"node_agent", "drain", "web.uses", "postgres.no_failover", "redis.no_failover"}
+
+
+def general(root: Path) -> list[Any]:
+    files = [file for kind in ("postgres", "redis", "web") for file in sorted(root.glob(f"features/{kind}/*.feature"))]
+    return [one for file in files for one in read(file).walk_scenarios()]
+
+
+@pytest.fixture(scope="module")
+def then(tmp_path_factory: pytest.TempPathFactory) -> list[Any]:
+    return general(unpack("15a9604", tmp_path_factory.mktemp("release")))
+
+
+@pytest.fixture(scope="module")
+def select() -> Any:
+    """Today's scenarios as a run with these names or tags has them."""
+    today, usual = general(CHECKOUT), settings_of([])
+
+    def chosen(*names: str, tags: str = "") -> list[Any]:
+        config = copy.copy(usual)
+        config.name, config.tags = list(names), [tags]
+        choose_as_reported(spelt_out(config) if tags else config, ())
+        some = [copy.copy(one) for one in today if one.should_run_with_name_select(config)]
+        for one in some:
+            one.mark_skipped = lambda one=one: setattr(one, "should_skip", True)  # behave's changes the shared steps
+        shared_faults.divide([SimpleNamespace(walk_scenarios=lambda: some)], config)
+        return [
+            one for one in some if is_chosen(one, config) and not {f"needs.{g}" for g in GATES} & one.effective_tags
+        ]
+
+    return chosen
+
+
+def steps(scenarios: list[Any], kind: str) -> set[str]:
+    return {step.name.replace("up to ", "") for one in scenarios for step in one.steps if step.step_type == kind}
+
+
+def faults(scenarios: list[Any]) -> set[str]:
+    return steps([one for one in scenarios if harm_of(one.effective_tags)], "when")
+
+
+def checks(scenarios: list[Any]) -> set[str]:
+    """But for that of full strength, which follows every fault."""
+    return {one for one in steps(scenarios, "then") if "is complete again" not in one}
+
+
+def title(scenario: Any) -> str:
+    return str(scenario.name.partition(" -- @")[0])
+
+
+def fragments(scenarios: list[Any]) -> set[str]:
+    """Every run of whole words of their names."""
+    split = [title(one).split() for one in scenarios]
+    return {" ".join(words[begin:end]) for words in split for begin, end in combinations(range(len(words) + 1), 2)}
+
+
+def test_the_table_has_the_names_of_that_release(then: list[Any]) -> None:
+    assert {*earlier_selections._earlier()["names"]} == {*map(title, then)}
+
+
+def test_a_whole_name_does_and_checks_what_it_did(then: list[Any], select: Any) -> None:
+    for name in {*map(title, then)}:
+        before, now = [one for one in then if name in one.name], select(re.escape(name))
+        assert steps(now, "when") == steps(before, "when"), name
+        assert checks(now) >= checks(before), name
+
+
+def test_every_fragment_of_a_name_has_the_same_faults_and_loses_no_check(then: list[Any], select: Any) -> None:
+    for name in fragments([one for one in then if harm_of(one.effective_tags)]):
+        before = [one for one in then if name in title(one) and "nightly" not in one.effective_tags]
+        now = select(name)
+        assert faults(now) == faults(before), name
+        assert checks(now) >= checks(before), name
+
+
+def test_a_name_that_says_nothing_is_lost_never_runs_without_the_read_back(then: Any, select: Any) -> None:
+    for scenario in (one for one in select() if "nothing is lost" in one.name):
+        for name in fragments([scenario]):
+            found = [one for one in select(name) if one.name == scenario.name]
+            assert found or any(name in title(one) for one in then), name
+            assert all(any(READ_BACK in step for step in steps([one], "then")) for one in found), name
+
+
+def test_no_old_tag_and_no_exclusion_of_one_gains_a_fault(then: list[Any], select: Any) -> None:
+    """RD-109 is the exception: it runs wherever `@critical` or `@destructive` does."""
+    tags = {tag for one in then for tag in one.effective_tags} - {"nightly"}
+    ids = sorted(tag for tag in tags if tag.startswith(("PG-", "RD-")))
+    pairs = (f"not @{one} and not @{other}" for one, other in combinations(ids, 2) if one[:2] == other[:2])
+    for selection in (*pairs, *(f"{word}@{tag}" for tag in tags for word in ("", "not "))):
+        expression = make_tag_expression([selection, "not @nightly"])
+        before = [one for one in then if expression.check(one.effective_tags)]
+        now = [one for one in select(tags=selection) if "RD-109" not in one.tags]
+        assert faults(now) <= faults(before), selection
+
+
+@pytest.mark.parametrize(
+    ("names", "tags", "outages"),
+    [
+        (["leading database crashes"], "", 0),
+        (["leading database crashes", "nothing is lost when its leader"], "", 0),
+        (["killed"], "", 0),
+        (["crashes"], "", 1),
+        (["nothing is lost"], "", 1),
+        (["leading database crashes", "all databases restart"], "", 1),
+        (["everything was killed"], "", 1),
+        (["killed"], "@RD-109", 1),
+    ],
+)
+def test_an_outage_is_left_out_only_with_a_word(
+    select: Any, capsys: pytest.CaptureFixture[str], names: list[str], tags: str, outages: int
+) -> None:
+    assert len(steps(select(*names, tags=tags), "when") & OUTAGES) == outages
+    assert ("since --name is too general" in capsys.readouterr().out) is not bool(outages)
