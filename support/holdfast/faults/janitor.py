@@ -7,18 +7,20 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
+from holdfast.faults import intents
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
-from holdfast.observer.install import NAMESPACE, NotInstalled, Workload
+from holdfast.observer.install import NAMESPACE, NotInstalled
+from holdfast.observer.instances import Instance
+from holdfast.observer.rollout import await_ready
+from holdfast.observer.workload import Workload
 from holdfast.profiles.observer import Source
 
 _HERE = Path(__file__).parent
-_NAME = "holdfast-janitor"
+ROLE_NAME = "holdfast-janitor"
 _POLL_FAILED = "could not look: "  # as the agent logs it
 _PACKAGES = ("websocket-client",)  # runs commands in containers
-WORKLOAD = Workload(
-    "deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent", "janitor-agent", _PACKAGES
-)
+WORKLOAD = Workload("deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent", _PACKAGES)
 
 
 def ensure(
@@ -30,31 +32,42 @@ def ensure(
     machines: bool = False,
     released: Collection[str] = (),
 ) -> str:
-    """Installs or updates the janitor, gives it its narrow role in the system's namespace, waits until it is ready.
+    """Installs the janitor if need be, gives it its narrow role in the system's namespace, waits until it is ready.
 
     `machines`: node faults are possible, so it may also read nodes. `released`: the kinds that may be rolled out.
     Returns its name. Raises NotInstalled when it does not become ready, ApiError when the cluster refuses.
     """
+    name = WORKLOAD.name_for(source)
+
+    def has_work() -> bool:  # one that is not ready may recover, and must then revert
+        return bool(intents.read_all(cluster))
+
+    with WORKLOAD.installing(cluster, name, source, [system_namespace], needed=has_work) as made:
+        made.instance.join({system_namespace: ()}, shrink=False)
+        _await(made.instance, within)
+    for body in [*_role(system_namespace, released), *(_node_reader() if machines else [])]:
+        if not _there(cluster, body):
+            cluster.apply(body)
+    return name
+
+
+def _await(instance: Instance, within: float) -> None:
     try:
-        WORKLOAD.ensure(cluster, source, within)
+        await_ready(instance, WORKLOAD.role, within)
     except NotInstalled as error:
-        if blind := _poll_error(cluster):
+        if blind := _poll_error(instance):
             raise NotInstalled(
                 f"The suite's janitor cannot read from the API server, so it could revert nothing ({blind}). "
                 f"Let the pods of the namespace {NAMESPACE} reach the API server: look at its NetworkPolicies and RBAC."
             ) from error
         raise
-    for body in [*_role(system_namespace, released), *(_node_reader() if machines else [])]:
-        if not _there(cluster, body):
-            cluster.apply(body)
-    return WORKLOAD.name
 
 
-def _poll_error(cluster: Cluster) -> str:
+def _poll_error(instance: Instance) -> str:
     """The error in the janitor's last log line, if its last poll failed."""
     with contextlib.suppress(ApiError):
-        for pod in cluster.list("pods", NAMESPACE, "holdfast.dev/role=janitor"):
-            last = cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
+        for pod in instance.pods():
+            last = instance.cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
             if last.startswith(_POLL_FAILED):
                 return last.removeprefix(_POLL_FAILED)
     return ""
@@ -62,7 +75,7 @@ def _poll_error(cluster: Cluster) -> str:
 
 def _there(cluster: Cluster, body: dict[str, Any]) -> bool:
     kind = f"{body['kind'].lower()}s"
-    found = cluster.list(kind, body["metadata"].get("namespace", ""), fields=f"metadata.name={_NAME}")
+    found = cluster.list(kind, body["metadata"].get("namespace", ""), fields=f"metadata.name={ROLE_NAME}")
     return any(one.get("rules") == body.get("rules") and one.get("subjects") == body.get("subjects") for one in found)
 
 
@@ -91,13 +104,13 @@ def _node_reader() -> list[dict[str, Any]]:
 
 def _granted(kind: str, rules: list[dict[str, list[str]]], **where: str) -> list[dict[str, Any]]:
     """A Role or ClusterRole, and its binding to the janitor's service account."""
-    metadata = {"name": _NAME, **where, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
+    metadata = {"name": ROLE_NAME, **where, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
     api = "rbac.authorization.k8s.io"
     binding = {
         "apiVersion": f"{api}/v1",
         "kind": f"{kind}Binding",
         "metadata": metadata,
-        "roleRef": {"apiGroup": api, "kind": kind, "name": _NAME},
+        "roleRef": {"apiGroup": api, "kind": kind, "name": ROLE_NAME},
         "subjects": [{"kind": "ServiceAccount", "name": "janitor", "namespace": NAMESPACE}],
     }
     return [{"apiVersion": f"{api}/v1", "kind": kind, "metadata": metadata, "rules": rules}, binding]

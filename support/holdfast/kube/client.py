@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal
@@ -170,6 +170,7 @@ class Cluster:
         path: str,
         body: Json | None = None,
         within: float = 5.0,
+        headers: Mapping[str, str] | None = None,
     ) -> tuple[int, bytes]:
         """One HTTP exchange with a pod through the API server; any status of the pod is an answer.
 
@@ -177,14 +178,24 @@ class Cluster:
         """
         address = kind_of("pods").path(namespace, f"{pod}:{port}", f"proxy/{path.lstrip('/')}")
         payload = None if body is None else json.dumps(body).encode()
-        return self._transport.send_raw(method, address, payload, within)
+        return self._transport.send_raw(method, address, payload, within, **(headers or {}))
 
     def forward(
-        self, namespace: str, pod: str, port: int, method: str, path: str, body: Json | None = None, within: float = 5.0
+        self,
+        namespace: str,
+        pod: str,
+        port: int,
+        method: str,
+        path: str,
+        body: Json | None = None,
+        within: float = 5.0,
+        headers: Mapping[str, str] | None = None,
     ) -> tuple[int, bytes]:
         """The same by port-forward, which takes the kubelet's way into the pod."""
         payload = b"" if body is None else json.dumps(body).encode()
-        head = f"{method} /{path.lstrip('/')} HTTP/1.1\r\nhost: {pod}\r\ncontent-length: {len(payload)}\r\n\r\n"
+        fields = {"host": pod, "content-length": len(payload), **(headers or {})}
+        lines = [f"{method} /{path.lstrip('/')} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
+        head = "\r\n".join([*lines, "", ""])
         address = kind_of("pods").path(namespace, pod)
         return forwarding.exchange(self._streams(), address, port, head.encode() + payload, within)
 
@@ -195,6 +206,17 @@ class Cluster:
         except (NotFound, Forbidden):
             return False
         return True
+
+    def namespaced_kinds(self) -> Sequence[str]:
+        """Every kind of object that is deleted with its namespace, as "<group>/<version>/<plural>"."""
+        groups = [one["preferredVersion"]["groupVersion"] for one in self._json("GET", "/apis")["groups"]]
+        paths = {"v1": "/api/v1"} | {api: f"/apis/{api}" for api in groups}
+        return [
+            f"{api}/{one['name']}"
+            for api, path in paths.items()
+            for one in self._json("GET", path)["resources"]
+            if one["namespaced"] and {"list", "delete"} <= {*one["verbs"]}
+        ]
 
     def allowed(
         self, verb: str, kind: str, namespace: str | None = None, subresource: str = "", name: str = ""

@@ -33,7 +33,7 @@ class Transport(Protocol):
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
         """The body of a good answer; ApiError for any other."""
 
-    def send_raw(self, method: str, path: str, body: bytes | None, within: float) -> tuple[int, bytes]:
+    def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
         """Status and body, whatever the status; ApiError only when the API server itself refuses."""
 
     def now(self) -> datetime:
@@ -58,9 +58,9 @@ class ApiTransport:
             raise _refused(status, data)
         return data
 
-    def send_raw(self, method: str, path: str, body: bytes | None, within: float) -> tuple[int, bytes]:
+    def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
         """Status and body of what stands behind a proxy path; ApiError when the API server could not get there."""
-        headers = {"Content-Type": "application/json"} if body is not None else {}
+        headers |= {"Content-Type": "application/json"} if body is not None else {}
         status, data = self._request(method, self._url(path, {}), body, headers, within)
         if status >= 400 and _is_status_object(data):
             raise _refused(status, data)

@@ -10,16 +10,18 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from pathlib import Path
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Call
+from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.workloads import is_ready
+from holdfast.observer import agents, token
 from holdfast.observer.clock import ClockReading, read_clock
-from holdfast.observer.install import NAMESPACE, Workload
+from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, NotInstalled
+from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.observer.plan import ProbePlan
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles import Profile
@@ -31,20 +33,6 @@ _PORT = 8088
 _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
 _LATELY_S = 1.0  # seconds for which an agent counts as ready: Kubernetes itself knows it no sooner
 _PROXY_S = 3.0  # seconds for a first answer through the pod proxy; a firewall drops the packets
-_HERE = Path(__file__).parent
-_ROLE = "holdfast.dev/role=observer"
-_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-# Pure Python: the image has the C library that the first one needs.
-_PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe", "python-jsonpath")
-WORKLOAD = Workload(
-    "daemonsets",
-    "observer",
-    _HERE / "manifests/observer.yaml",
-    _HERE / "agent",
-    "observer-agent",
-    _PACKAGES,
-    "probe.py",
-)
 
 
 class RespError(Exception):
@@ -91,17 +79,27 @@ class Observer:
     def __init__(self, cluster: Cluster, run: str = "run", profiles: Collection[Profile] = ()) -> None:
         self._cluster, self._run, self._profiles = cluster, run, profiles
         self.avoided: Collection[str] = ()  # nodes that the scenario may drain: they observe only if no other can
+        self._agents: agents.Agents | None = None  # after `ensure`
+        self._chosen = f"{ROLE}=observer"  # the labels of its agents; before `ensure`, any will do
+        self._headers: dict[str, dict[str, str]] = {}  # by pod
         self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
         self._forwarded = False  # whether the agents are reached by port-forward
 
     def ensure(self, source: Source, within: float, *, hasty: bool = False) -> Sequence[str]:
-        """Installs or updates the agents and waits until one is ready on every node that is.
+        """Installs the agents if need be, on the nodes of the profiles' pods and two others, and waits for them.
 
-        Returns the nodes without one. Raises NotInstalled, ApiError.
+        Returns those of the nodes that have none. Raises NotInstalled, ApiError.
         """
-        without = WORKLOAD.ensure(self._cluster, source, within, hasty=hasty)
+        self._agents = agents.install(self._cluster, source, self._profiles, within, hasty=hasty)
+        self._chosen = f"{INSTANCE}={self._agents.instance.name}"
         self._choose_way()
-        return without
+        return self._agents.without
+
+    def adopt(self, pods: str) -> bool:
+        """Uses the agents with these labels as they are; whether any is ready. Raises ObserverError."""
+        self._chosen = pods
+        self._choose_way()
+        return bool(self._pods())
 
     def _choose_way(self) -> None:
         """The API server of a managed cluster often reaches only the kubelets' port, and those of webhooks."""
@@ -109,19 +107,19 @@ class Observer:
         for node in self._in_order(pods)[:1]:
             for forwarded in (False, True):
                 with contextlib.suppress(ObserverError):
-                    Agent(self._cluster, node, pods[node], forwarded=forwarded).call("GET", "clock", None, _PROXY_S)
+                    self._agent_in(pods[node], forwarded=forwarded).call("GET", "clock", None, _PROXY_S)
                     self._forwarded = forwarded
                     return
 
     def nodes(self) -> list[str]:
-        """Nodes with a ready agent; those of the control plane, which no fault hits, come first."""
+        """Nodes with a ready agent; those that no fault is likely to hit come first."""
         return self._in_order(self._pods())
 
     def agents(self) -> list[Agent]:
         """The ready agents, in the order of `nodes`. Raises ObserverError when there is none."""
         if not (pods := self._pods()):
             raise ObserverError("no agent of the observer is ready on any node")
-        return [Agent(self._cluster, node, pods[node], forwarded=self._forwarded) for node in self._in_order(pods)]
+        return [self._agent_in(pods[node], forwarded=self._forwarded) for node in self._in_order(pods)]
 
     def ask_http(
         self,
@@ -241,33 +239,61 @@ class Observer:
         return self._lately[1]
 
     def _agent(self, node: str | None) -> Agent:
+        if node and self._agents and node not in self._agents.nodes:
+            try:
+                self._agents.extend_to(node)
+            except (ApiError, NotInstalled) as error:
+                raise ObserverError(f"no agent of the observer is ready on {node}: {error}") from error
         pods = self._pods()
         wanted = node or next(iter(self._in_order(pods)), "")
         if wanted not in pods:
             raise ObserverError(f"no agent of the observer is ready on {wanted or 'any node'}")
-        return Agent(self._cluster, wanted, pods[wanted], forwarded=self._forwarded)
+        return self._agent_in(pods[wanted], forwarded=self._forwarded)
+
+    def _agent_in(self, pod: Json, *, forwarded: bool) -> Agent:
+        name = pod["metadata"]["name"]
+        if name not in self._headers:
+            try:
+                self._headers[name] = token.headers_for(self._cluster, pod)
+            except ApiError as error:
+                raise ObserverError(f"the observer's token cannot be read: {error}") from error
+        return Agent(self._cluster, pod["spec"]["nodeName"], name, forwarded=forwarded, headers=self._headers[name])
 
     def _in_order(self, machines: Collection[str]) -> list[str]:
-        return sorted(machines, key=lambda node: (node in self.avoided, node not in self._control_plane, node))
+        """No fault hits the control plane, and faults of nodes aim at those with the profiles' pods."""
+        busy = self._agents.placement.busy if self._agents else ()
+        return sorted(machines, key=lambda one: (one in self.avoided, one not in self._control_plane, one in busy, one))
 
     @cached_property
     def _control_plane(self) -> set[str]:
         """Cached: a run makes thousands of queries, and the API server shares CPUs with the system under test."""
-        return {node["metadata"]["name"] for node in self._cluster.list("nodes", labels=_CONTROL_PLANE)}
+        if self._agents:
+            return self._agents.placement.control_plane
+        return {node["metadata"]["name"] for node in self._cluster.list("nodes", labels=CONTROL_PLANE)}
 
-    def _pods(self) -> dict[str, str]:
-        """Name of the ready agent's pod by node."""
+    def _pods(self) -> dict[str, Json]:
+        """The ready agent's pod by node."""
         try:
-            pods = self._cluster.list("pods", NAMESPACE, labels=_ROLE)
+            pods = self._cluster.list("pods", NAMESPACE, labels=self._chosen)
         except ApiError as error:
             raise ObserverError(f"the observer's agents cannot be listed: {error}") from error
-        return {pod["spec"]["nodeName"]: pod["metadata"]["name"] for pod in pods if is_ready(pod)}
+        ready = {pod["spec"]["nodeName"]: pod for pod in pods if is_ready(pod)}
+        return {node: pod for node, pod in ready.items() if not self._agents or node in self._agents.nodes}
 
 
 class Agent:
     """One agent, reached through the API server."""
 
-    def __init__(self, cluster: Cluster, node: str, pod: str, *, forwarded: bool = False) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        node: str,
+        pod: str,
+        *,
+        forwarded: bool = False,
+        headers: Mapping[str, str] | None = None,
+    ) -> None:
+        self._signed = {"headers": headers} if headers else {}
         self.node = node
         self._cluster, self._pod, self._forwarded = cluster, pod, forwarded
 
@@ -291,9 +317,14 @@ class Agent:
     def _send(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> bytes:
         send = self._cluster.forward if self._forwarded else self._cluster.proxy
         try:
-            status, answer = send(NAMESPACE, self._pod, _PORT, method, path, body, within)
+            status, answer = send(NAMESPACE, self._pod, _PORT, method, path, body, within, **self._signed)
         except ApiError as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
+        if status == 401:  # its pods have read the token when they started
+            remedy = f"Restart it: kubectl -n {NAMESPACE} delete pod {self._pod}"
+            raise ObserverError(
+                f"the observer on {self.node} refuses the token, which has changed since it began. {remedy}"
+            )
         if status >= 300:  # the agent answers 200 and 201 only, when it could do what was asked
             raise ObserverError(f"the observer on {self.node} answered {status}: {answer[:200].decode()}")
         return answer

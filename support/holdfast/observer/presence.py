@@ -68,11 +68,17 @@ class Presence:
             self._stale = [key for key, one in found.items() if one.silent > _KEPT_S]
             return [one for key, one in found.items() if key != self._key]
 
-    def use(self, workload: str) -> None:
-        """Keeps removers off a workload, and waits for those at work. Raises ApiError, NotInstalled."""
+    def use(self, workload: str) -> list[Entry]:
+        """Keeps removers off a workload, and waits for those at work; returns the other live runs.
+
+        Raises ApiError, NotInstalled.
+        """
         self._said["uses"] = sorted({*self._said["uses"], workload})
         deadline = Deadline(_REMOVAL_S)
-        while any(one.removes and one.alive for one in self.renew()):
+        while True:
+            others = [one for one in self.renew() if one.alive]
+            if not any(one.removes for one in others):
+                return others
             if deadline.over:
                 raise NotInstalled("`holdfast uninstall` is at work in this cluster. Start again when it has ended.")
             SYSTEM_CLOCK.sleep(0.5)
@@ -122,7 +128,7 @@ def installing(cluster: Cluster, namespaces: Collection[str]) -> Iterator[Presen
     if _of_this_process:
         yield _of_this_process[0]
         return
-    with _during(Presence(cluster, "profile check", namespaces)) as presence:
+    with _during(Presence(cluster, f"check-{secrets.token_hex(3)}", namespaces)) as presence:
         yield presence
 
 
@@ -140,6 +146,13 @@ def entries(cluster: Cluster) -> list[Entry]:
     except NotFound:
         return []
     return [one for one in found.values() if not one.removes]
+
+
+def forget(cluster: Cluster, runs: Collection[str]) -> None:
+    """Removes the entries of these runs, if they are dead. Raises ApiError."""
+    found = _entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))
+    if dead := [key for key, one in found.items() if one.run in runs and not one.alive]:
+        cluster.patch("configmaps", CONFIG_MAP, {"data": dict.fromkeys(dead)}, NAMESPACE)
 
 
 @contextlib.contextmanager

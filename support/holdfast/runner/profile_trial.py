@@ -15,10 +15,12 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.clusters.base import ClusterProvider
 from holdfast.kube import ApiError, Cluster
+from holdfast.observer import agents
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.actions import placeholders
+from holdfast.profiles.live import completed
 from holdfast.report.redaction import redact
 from holdfast.runner.equipment import source_of_pods
 from holdfast.runner.profile_check import Checked
@@ -35,13 +37,22 @@ from holdfast.web.observer_blocked import refuse_if_blocked
 _AT_ONCE = 16  # subjects
 _BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten
 _NO_PAGE = (401, 403, 404)  # discover cannot know which paths are pages
-_TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
+TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
+
+
+def about_observer(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> list[str]:
+    """What installing the observer costs, and a warning of an open one; nothing if the account cannot see that."""
+    try:
+        source = source_of_pods([profile], platform, cluster)
+        return [agents.forecast(cluster, source, [completed(profile, cluster)]), *agents.open_observer(cluster)]
+    except ApiError:
+        return []
 
 
 def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> Observer | str:
     """Installs the observer if need be; or why there is none. It is waited for only while a node is starting it."""
-    observer = Observer(cluster, run="check")
     try:
+        observer = Observer(cluster, "check", [completed(profile, cluster)])
         source = source_of_pods([profile], platform, cluster)
         observer.ensure(source, Limits().scaled(settings_from().patience).observer_ready, hasty=True)
         observer.ask_dns("localhost")
@@ -79,7 +90,7 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
     if why := "it is asleep" if checked.asleep else observer if isinstance(observer, str) else "":
         return replace(checked, tried=[f"Not tried, so nothing is known of passwords, ports and pages: {why}."])
     assert isinstance(observer, Observer)
-    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(_no_faults))
+    suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults))
     primaries: dict[str, str] = {}
     with ThreadPoolExecutor(_AT_ONCE) as pool:
         answers = pool.map(partial(_try, suite, Deadline(_BEGIN_S), primaries), subjects)
@@ -95,7 +106,8 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
     return replace(checked, differences=differences, tried=lines, warnings=warnings, primaries=primaries)
 
 
-def _no_faults() -> FaultSession:
+def no_faults() -> FaultSession:
+    """For a Suite that only asks."""
     raise Unknown("a check of the profile breaks nothing")
 
 
@@ -113,7 +125,7 @@ def _try(suite: Suite, deadline: Deadline, primaries: dict[str, str], subject: s
             return wrong, ""
         primaries[subject] = store.leading_pod().name
         told, risks = f"{primaries[subject]} leads", store.risks(Deadline(LOOK_S))
-    except _TROUBLE as error:
+    except TROUBLE as error:
         lines = str(error).splitlines()
         return ["\n    ".join(lines[1:] if lines[0].startswith("The suite cannot get") else lines)], ""
     if risks and not suite.profile.allow.data_loss:

@@ -37,7 +37,8 @@ def build(cluster: Cluster, grant: Callable[[], object]) -> None:
     for name in (LAB, OTHER, EMPTY):
         cluster.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": OPT_IN}})
     grant()
-    cluster.delete("deployments", "janitor", NAMESPACE)  # the real one would mend what is open here
+    for real in cluster.list("deployments", NAMESPACE):  # a janitor would mend what is open here
+        cluster.delete("deployments", real["metadata"]["name"], NAMESPACE)
     cluster.create("statefulsets", stateful_set("db"), LAB)
     cluster.create("pods", pod("foreign"), OTHER)
     cluster.create("deployments", deployment("app", LAB), LAB)

@@ -15,7 +15,10 @@ import pytest
 from holdfast.base.paths import project_dir
 from holdfast.clusters import kubectl
 from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.observer import token
+from holdfast.observer.observer import Agent
 from holdfast.report import folders
+from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, ask_database, within
 
 pytestmark = pytest.mark.acceptance
@@ -74,7 +77,7 @@ def test_a_broken_shop_turns_red_with_the_cause(run: Run, sabotage: str) -> None
 
 
 def _open_intents(*kinds: str) -> list[str]:
-    asked = ["-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent=true", "-o", "json"]
+    asked = ["-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent", "-o", "json"]
     items = json.loads(kubectl.run(EmbeddedProvider(), asked))["items"]
     return [item["metadata"]["name"] for item in items if not kinds or item["data"]["kind"] in kinds]
 
@@ -121,11 +124,11 @@ def test_what_killed_runs_left_behind_is_removed_by_the_next_run(run: Run) -> No
 
 def _probing() -> dict[str, int]:
     """Observers that still carry out a plan, and how many."""
-    pods = ["-n", "holdfast", "get", "pods", "-l", "holdfast.dev/role=observer", "-o", "name"]
-    found: dict[str, int] = {}
-    for name in kubectl.run(EmbeddedProvider(), pods).split():
-        asked = f"/api/v1/namespaces/holdfast/pods/{name.removeprefix('pod/')}:8088/proxy/clock"
-        if running := json.loads(kubectl.run(EmbeddedProvider(), ["get", "--raw", asked]))["running"]:
+    cluster, found = accounts.administrator(), {}
+    for pod in cluster.list("pods", "holdfast", "holdfast.dev/role=observer"):
+        name = pod["metadata"]["name"]
+        agent = Agent(cluster, pod["spec"]["nodeName"], name, headers=token.headers_for(cluster, pod))
+        if running := agent.call("GET", "clock", None, 10)["running"]:
             found[name] = running
     return found
 

@@ -33,6 +33,7 @@ def world() -> Iterator[World]:
     made = lifecycle.begin(next(iter(suites.values())), set())
     yield made
     lifecycle.finish(made, failed=False, abort=str)
+    lifecycle.stop(suites)
 
 
 @pytest.mark.parametrize("area", ["parts", "database", "growth", "failover", "fences"])

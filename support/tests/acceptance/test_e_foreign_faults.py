@@ -119,7 +119,9 @@ def test_the_janitor_ends_the_fault_of_a_killed_run(team, steps, effect):
 
 def test_the_node_agent_ends_its_faults_without_run_and_janitor(team):
     def janitors(number):
-        accounts.administrator().patch("deployments", "janitor", {"spec": {"replicas": number}}, "holdfast")
+        cluster = accounts.administrator()
+        for one in cluster.list("deployments", "holdfast"):
+            cluster.patch("deployments", one["metadata"]["name"], {"spec": {"replicas": number}}, "holdfast")
 
     try:
         kill_during(team, BY_THE_AGENT, {"rule", "loss", "full", "frozen", "pod"}, lambda: janitors(0))

@@ -57,7 +57,7 @@ def left() -> list[str]:
     faults = platform.node_faults
     found = [
         f"record {one['metadata']['name']}"
-        for one in listed("-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent=true")
+        for one in listed("-n", "holdfast", "get", "configmaps", "-l", "holdfast.dev/intent")
     ]
     found += [f"machine: {state}"] if (state := _machine(faults)) else []
     template = kubectl.run(

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import socket
+import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler
@@ -12,8 +14,11 @@ from pathlib import Path
 import pytest
 
 from holdfast.kube.errors import ApiError, Forbidden, Unreachable
-from holdfast.observer.install import Workload
+from holdfast.observer import agents
+from holdfast.observer.agent.server import TOKEN_HEADER
+from holdfast.observer.instances import Instance
 from holdfast.observer.observer import Observer, ObserverError
+from holdfast.observer.placement import Placement
 from holdfast.profiles.observer import Source
 from support.tests.fakes.certificates import served
 from support.tests.fakes.kubelet_fake import Ways, api_before, real_agent
@@ -22,13 +27,14 @@ from support.tests.fakes.observers_fakes import NOBODY
 
 @pytest.fixture
 def ways(tmp_path: Path) -> Iterator[Ways]:
-    with real_agent(tmp_path) as port, api_before(port, tmp_path) as made:
+    with real_agent(tmp_path, token="key") as port, api_before(port, tmp_path, "key") as made:
         yield made
 
 
 @pytest.fixture
 def observer(ways: Ways, monkeypatch: pytest.MonkeyPatch) -> Observer:
-    monkeypatch.setattr(Workload, "ensure", lambda *_, **__: [])
+    installed = agents.Agents(Instance(ways.cluster, "daemonsets", "observer"), Placement([], {}), {"one"}, [], 1)
+    monkeypatch.setattr(agents, "install", lambda *_, **__: installed)
     return Observer(ways.cluster)
 
 
@@ -76,9 +82,33 @@ def test_what_is_larger_than_a_frame_arrives_whole_in_both_directions(ways: Ways
 
 
 def test_a_refusal_of_the_agent_is_its_answer(ways: Ways) -> None:
-    status, answer = ways.cluster.forward("holdfast", "one", 8088, "GET", "runs/none/lines?from=0")
+    status, answer = ways.cluster.forward(
+        "holdfast", "one", 8088, "GET", "runs/none/lines?from=0", headers={TOKEN_HEADER: "key"}
+    )
     assert status == 404
     assert "error" in json.loads(answer)
+
+
+@pytest.mark.parametrize(
+    "headers", [{}, {TOKEN_HEADER: "ke"}, {TOKEN_HEADER: "kéy"}, {"Authorization": "Bearer key"}], ids=str
+)
+@pytest.mark.parametrize("call", ["GET clock", "POST ask", "POST runs", "POST stop", "GET runs/a/lines", "POST ready"])
+def test_without_the_token_the_agent_answers_401(ways: Ways, call: str, headers: dict[str, str]) -> None:
+    body = {"kind": "dns", "host": "localhost", "of": "a", "more": "x" * 70_000}
+    assert ways.cluster.forward("holdfast", "one", 8088, *call.split(), body, 30, headers)[0] == 401
+
+
+def test_the_kubelets_probe_needs_no_token_and_learns_nothing(ways: Ways) -> None:
+    probe = agents.WORKLOAD._objects(Source())[-1]["spec"]["template"]["spec"]["containers"][0]["readinessProbe"]
+    assert ways.cluster.forward("holdfast", "one", 8088, "GET", probe["httpGet"]["path"]) == (200, b"{}")
+
+
+def test_an_agent_does_not_start_without_a_token() -> None:
+    command = [sys.executable, "-m", "holdfast.observer.agent"]
+    ran = subprocess.run(
+        command, env={"OBSERVER_HOST": "127.0.0.1"}, capture_output=True, text=True, check=False, timeout=120
+    )
+    assert (ran.returncode, ran.stderr) == (1, "OBSERVER_TOKEN is empty: the agent would answer anybody.\n")
 
 
 def test_half_an_answer_is_none(ways: Ways) -> None:

@@ -24,10 +24,10 @@ _PIECE = 30_000  # bytes of a frame, as a kubelet copies them
 
 
 @contextmanager
-def real_agent(folder: Path, host: str = "127.0.0.1") -> Iterator[int]:
-    """Serves until the block ends; gives its port."""
+def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterator[int]:
+    """Serves until the block ends; gives its port. Without a token it needs none."""
     loop = asyncio.new_event_loop()
-    listening = loop.run_until_complete(Server(Runs(folder), "one").serve(host, 0))
+    listening = loop.run_until_complete(Server(Runs(folder), "one", token).serve(host, 0))
     thread = threading.Thread(target=loop.run_forever, daemon=True)
     thread.start()
     try:
@@ -51,12 +51,14 @@ class Ways:
 
 
 @contextmanager
-def api_before(port: int, folder: Path) -> Iterator[Ways]:
-    """It has one node with one ready agent."""
+def api_before(port: int, folder: Path, token: str = "") -> Iterator[Ways]:
+    """It has one node with one ready agent; any object that is read from it holds the token."""
     server, ways = ThreadingHTTPServer(("127.0.0.1", 0), _Forwarding), Ways(port)
     api = SmallApi(server, "http")
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
-    api.body = {"items": [{"metadata": {"name": "one"}, "spec": {"nodeName": "one"}, "status": ready}]}
+    variable = {"name": "OBSERVER_TOKEN", "valueFrom": {"configMapKeyRef": {"name": "one-token", "key": "token"}}}
+    spec = {"nodeName": "one", "containers": [{"env": [variable] if token else []}]}
+    api.body = {"items": [{"metadata": {"name": "one"}, "spec": spec, "status": ready}], "data": {"token": token}}
     server.api, server.ways = api, ways  # type: ignore[attr-defined]
     threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     try:
@@ -97,7 +99,8 @@ class _Forwarding(_Handler):
             return
         self._ways.taken.append("proxy")
         with contextlib.closing(HTTPConnection("127.0.0.1", self._ways.port, timeout=self.timeout)) as pod:
-            pod.request(self.command, self.path.partition("/proxy")[2], body)
+            passed = {name: value for name, value in self.headers.items() if name.lower() != "authorization"}
+            pod.request(self.command, self.path.partition("/proxy")[2], body, passed)
             answer = pod.getresponse()
             self._answer(answer.status, json.load(answer))
 

@@ -216,7 +216,8 @@ def test_a_release_of_a_dead_run_is_taken_back(world: World) -> None:
     world.api.add(BACK, run="b", seconds=600)
     world.let_pass(2)
     path = "/apis/apps/v1/namespaces/shop/deployments/till"
-    assert world.api.patches == [(path, [{"op": "replace", "path": "/spec/template", "value": {"a": 1}}])]
+    path = "/apis/apps/v1/namespaces/shop/deployments/till?fieldManager=holdfast"
+    assert world.api.patches == [(path, [{"op": "add", "path": "/spec/template", "value": {"a": 1}}])]
     assert world.api.intents == {}
 
 

@@ -17,9 +17,11 @@ from holdfast.faults import janitor
 from holdfast.faults.janitor_agent.api import HttpApi, api_server
 from holdfast.faults.janitor_agent.polling import Janitor
 from holdfast.faults.janitor_agent.readiness import FRESH_S, READY_PORT, Readiness
-from holdfast.observer.install import NotInstalled, Workload
+from holdfast.observer.install import NotInstalled
+from holdfast.profiles.observer import Source
 from support.tests.controls.control import fake
 from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.nodes_fake import Nodes
 from support.tests.fakes.small_api import SUCCESS, _Handler
 from support.tests.faults.test_janitor import BACK, RESUME, World
 
@@ -128,11 +130,8 @@ def test_a_remedy_that_raises_keeps_no_other_from_being_applied(monkeypatch: pyt
 
 
 def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:
-    def never_ready(*_: object) -> None:
-        raise NotInstalled("0 of 1 ready")
-
-    monkeypatch.setattr(Workload, "ensure", never_ready)
-    pods = [{"metadata": {"name": "janitor-1"}}]
-    cluster = fake(list=lambda *_: pods, logs=lambda *_, **__: "could not look: URLError: timed out\n")
+    api = Nodes()
+    api.status_of, cluster = lambda *_: {}, api.cluster()
+    monkeypatch.setattr(cluster, "logs", lambda *_, **__: "could not look: URLError: timed out\n")
     with pytest.raises(NotInstalled, match=r"could revert nothing \(URLError: timed out\)\. Let the pods"):
-        janitor.ensure(cluster, fake(), "shop", 1.0)
+        janitor.ensure(cluster, Source(), "shop", 0)

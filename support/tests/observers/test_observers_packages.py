@@ -10,8 +10,8 @@ from pathlib import Path
 from ref_testing import PYTHON
 
 from holdfast.faults import janitor
-from holdfast.observer import observer
-from holdfast.observer.install import Workload
+from holdfast.observer import agents
+from holdfast.observer.workload import Workload
 from holdfast.profiles.observer import Source
 from support.tests.fakes.observers_fakes import played
 
@@ -55,7 +55,7 @@ def test_the_observer_signs_in_to_a_database(tmp_path: Path) -> None:
         await reader.read()
 
     async def story(port: int) -> str:
-        return await asyncio.to_thread(alone, observer.WORKLOAD, tmp_path / "observer_agent", "-c", SIGN_IN, str(port))
+        return await asyncio.to_thread(alone, agents.WORKLOAD, tmp_path / "observer_agent", "-c", SIGN_IN, str(port))
 
     assert played(story, talk) == "python no answer within 0.2 s"
 

@@ -13,7 +13,7 @@ import pytest
 
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.agent.runs import Runs
-from holdfast.observer.agent.server import Server
+from holdfast.observer.agent.server import TOKEN_HEADER, Server
 from holdfast.observer.agent.web import exchange
 from holdfast.observer.attempts import Journal
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, StoreProbe, WriteProbe
@@ -77,12 +77,12 @@ def test_a_run_that_was_cut_off_by_a_restart_says_so(tmp_path: Path) -> None:
 def test_the_agents_own_server(tmp_path: Path) -> None:
     async def story(port: int) -> list[tuple[int, Any]]:
         runs = Runs(tmp_path)
-        server = await Server(runs, "node-1").serve("127.0.0.1", 0)
+        server = await Server(runs, "node-1", "key").serve("127.0.0.1", 0)
         base = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
 
         async def call(method: str, path: str, body: object = None) -> tuple[int, Any]:
             sent = None if body is None else json.dumps(body).encode()
-            reply = await exchange(f"{base}/{path}", method, {}, sent, 2.0)
+            reply = await exchange(f"{base}/{path}", method, {TOKEN_HEADER: "key"}, sent, 2.0)
             return reply.status, reply.json()
 
         plan = ProbePlan([HttpProbe("page", 20, [f"http://127.0.0.1:{port}/"])], 5.0).body("one")
@@ -110,7 +110,7 @@ def test_the_agents_own_server(tmp_path: Path) -> None:
         async with asyncio.timeout(10.0):
             while runs.running:  # lines reach the file beside the event loop: all of them are there after the end only
                 await asyncio.sleep(0.01)
-        lines = await exchange(f"{base}/runs/one/lines?from=0", "GET", {}, None, 2.0)
+        lines = await exchange(f"{base}/runs/one/lines?from=0", "GET", {TOKEN_HEADER: "key"}, None, 2.0)
         assert json.loads(lines.body.splitlines()[0])["event"] == "begin"
         server.close()
         return answers

@@ -12,16 +12,16 @@ import yaml
 
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Refusal
-from holdfast.base.limits import Limits
 from holdfast.base.waiting import Unknown
 from holdfast.faults import janitor
 from holdfast.kube.errors import ApiError, Unreachable
-from holdfast.observer import install, observer
+from holdfast.observer import agents, install
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.probe_pods import ProbePods, remove_left
 from holdfast.profiles import Profile, load_profile
+from holdfast.profiles.differences import Allow
 from holdfast.profiles.observer import Source
-from holdfast.runner.equipment import install_observer, source_of_pods
+from holdfast.runner.equipment import source_of_pods
 from holdfast.runner.in_cluster import job
 from holdfast.runner.rbac import rights_of
 from holdfast.scenario.suite import Lazy
@@ -40,75 +40,6 @@ def ready(*, yes: bool) -> dict[str, Any]:
     return {"conditions": [{"type": "Ready", "status": str(yes)}]}
 
 
-class WithAgents(FakeApi):
-    """Its agents tell their time, which changes nothing."""
-
-    def send_raw(self, method: str, path: str, body: bytes | None, within: float) -> tuple[int, bytes]:
-        asks_time = method == "GET" and path.endswith("/proxy/clock")
-        return (200, b'{"now": 1.0}') if asks_time else super().send_raw(method, path, body, within)
-
-
-def installed(machines: dict[str, bool], pods: dict[str, bool]) -> FakeApi:
-    """A cluster with the observer as it should be: machines and their pods, by whether they are ready."""
-    api, digest = WithAgents(), install._digest(observer.WORKLOAD._objects(Source()))
-    marked, labels = {"annotations": {install._DIGEST: digest}}, {"holdfast.dev/role": "observer"}
-    status = {"observedGeneration": 1, "desiredNumberScheduled": len(machines)}
-    selector = {"selector": {"matchLabels": labels}}
-    api.put("daemonsets", "observer", NAMESPACE, metadata={**marked, "generation": 1}, spec=selector, status=status)
-    for name, well in machines.items():
-        api.put("nodes", name, status=ready(yes=well))
-    for name, well in pods.items():
-        metadata = {**marked, "labels": labels}
-        api.put("pods", f"on-{name}", NAMESPACE, metadata=metadata, spec={"nodeName": name}, status=ready(yes=well))
-    return api
-
-
-@pytest.mark.parametrize(
-    ("machines", "pods", "within", "without"),
-    [
-        ({"a": True, "b": True}, {"a": True, "b": True}, 5, []),
-        ({"a": True, "b": True, "off": False}, {"a": True, "b": True, "off": False}, 5, ["off"]),
-        ({"a": True, "b": True, "no machine": False}, {"a": True, "b": True}, 5, ["no machine"]),
-        ({"a": True, "b": True}, {"a": True, "b": True, "removed": False}, 5, []),
-        ({"a": True, "full": True}, {"a": True, "full": False}, 0, ["full"]),
-    ],
-    ids=["whole", "one off", "one that is none", "one removed", "one without room"],
-)
-def test_the_observer_works_where_it_can(
-    machines: dict[str, bool], pods: dict[str, bool], within: float, without: list[str]
-) -> None:
-    api = installed(machines, pods)
-    assert list(observer.Observer(api.cluster()).ensure(Source(), within)) == without
-    assert api.mutating == []
-
-
-@pytest.mark.parametrize(("well", "remarks"), [(True, []), (False, [("Nodes without an observer", "b")])])
-def test_the_report_names_machines_without_an_observer(
-    monkeypatch: pytest.MonkeyPatch, well: bool, remarks: list[tuple[str, str]]
-) -> None:
-    attached: list[tuple[str, ...]] = []
-    monkeypatch.setattr("holdfast.runner.equipment.attach_text", lambda *told: attached.append(told))
-    machines = {"a": True, "b": well}
-    install_observer(installed(machines, machines).cluster(), Source(), Limits(), "run")
-    assert attached == remarks
-
-
-def test_why_no_pod_may_be_made_is_told_in_the_clusters_words(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(install, "REFUSED_S", 0.0)
-    api = installed({"a": True}, {})
-    api.put(
-        "events",
-        "observer.1",
-        NAMESPACE,
-        message=f"(combined from similar events): Error creating: {REFUSED}",
-        lastTimestamp="2026-01-01",
-    )
-    with pytest.raises(NotInstalled, match="may not run in the namespace holdfast: pods") as told:
-        observer.Observer(api.cluster()).ensure(Source(), 60)
-    assert str(told.value).endswith(REFUSED)
-    assert [call.rpartition("/")[2] for call in api.mutating] == ["observer"], "its controller is asked to try again"
-
-
 def test_why_the_suites_own_pod_may_not_be_made_is_told_too(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(job, "REFUSED_S", 0.0)
     api = FakeApi()
@@ -121,19 +52,6 @@ def test_why_the_suites_own_pod_may_not_be_made_is_told_too(monkeypatch: pytest.
         job.Job(api.cluster(), "suite").await_pod([], 0.1)
 
 
-def test_a_namespace_that_is_too_new_refuses_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(install, "REFUSED_S", 0.0)
-    api = installed({"a": True}, {})
-    api.put("events", "observer.1", NAMESPACE, message='forbidden: error looking up service account "default"')
-    with pytest.raises(NotInstalled, match="no pod was made"):
-        observer.Observer(api.cluster()).ensure(Source(), 0.5)
-
-
-def test_an_observer_that_is_ready_nowhere_is_not_there() -> None:
-    with pytest.raises(NotInstalled, match="0 of 1 ready"):
-        observer.Observer(installed({"a": True}, {"a": False}).cluster()).ensure(Source(), 0)
-
-
 def test_a_deployment_that_may_make_no_pod_tells_why_without_any_event() -> None:
     failure = {"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: pods"}
     owner = {"metadata": {"uid": "u"}, "status": {"conditions": [failure]}}
@@ -142,7 +60,7 @@ def test_a_deployment_that_may_make_no_pod_tells_why_without_any_event() -> None
 
 @pytest.mark.parametrize(
     "manifest",
-    [observer.WORKLOAD.manifest, janitor.WORKLOAD.manifest, Path(job.__file__).with_suffix(".yaml")],
+    [agents.WORKLOAD.manifest, janitor.WORKLOAD.manifest, Path(job.__file__).with_suffix(".yaml")],
     ids=lambda path: path.stem,
 )
 def test_what_the_suite_brings_keeps_the_strictest_rules_for_containers(manifest: Path) -> None:
@@ -180,7 +98,7 @@ def test_what_could_not_be_made_is_not_waited_for_again(
 
 
 def test_what_goes_with_the_pods_fits_into_config_maps() -> None:
-    bodies = [*observer.WORKLOAD._objects(Source()), *janitor.WORKLOAD._objects(Source())]
+    bodies = [*agents.WORKLOAD._objects(Source()), *janitor.WORKLOAD._objects(Source())]
     sizes = [len(json.dumps(body)) for body in bodies if body["kind"] == "ConfigMap"]
     assert len(sizes) == 2
     assert max(sizes) < 2**20, "bytes that Kubernetes takes"
@@ -230,7 +148,8 @@ def test_strangers_are_removed_by_another_run_only_when_their_own_cannot_need_th
 
 def test_only_a_profile_with_a_pull_secret_asks_for_the_right_to_copy_it() -> None:
     def kinds(source: Source) -> set[str]:
-        return {right.kind for right in rights_of(shop(source), ["fences"])}
+        allowing = shop(source).model_copy(update={"allow": Allow(namespaces="a test")})
+        return {right.kind for right in rights_of(allowing, ["fences"])}
 
     assert kinds(Source(pull_secret="key")) - kinds(Source()) == {"secrets"}
 
@@ -238,33 +157,3 @@ def test_only_a_profile_with_a_pull_secret_asks_for_the_right_to_copy_it() -> No
 def test_profiles_that_name_several_images_are_refused() -> None:
     with pytest.raises(Refusal, match="only one of it"):
         source_of_pods([shop(), shop(Source(image="other"))], fake(name="existing"))
-
-
-def test_an_image_that_no_machine_gets_is_named_with_the_remedy(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(install, "_PULL_S", -1.0)
-    api = installed({"a": True}, {"a": False})
-    waiting = {"reason": "ImagePullBackOff", "message": 'Back-off pulling image "python"'}
-    api.get("pods", "on-a", NAMESPACE)["status"]["containerStatuses"] = [{"state": {"waiting": waiting}}]
-    with pytest.raises(
-        NotInstalled, match=r'no node can pull its image \(Back-off pulling image "python"\).*observer.image'
-    ):
-        observer.Observer(api.cluster()).ensure(Source(), 0)
-
-
-@pytest.mark.parametrize(
-    ("message", "at_once"),
-    [
-        ('failed to resolve reference "python:9": python:9: not found', True),
-        ("pull access denied, repository does not exist or may require authorization", True),
-        ("dial tcp: lookup registry.example.test: no such host", True),
-        ("dial tcp: i/o timeout", False),
-        ("429 Too Many Requests", False),
-    ],
-)
-def test_an_image_that_no_retry_can_pull_is_told_at_once(message: str, at_once: bool) -> None:
-    api = installed({"a": True}, {"a": False})
-    waiting = {"reason": "ErrImagePull", "message": message}
-    api.get("pods", "on-a", NAMESPACE)["status"]["containerStatuses"] = [{"state": {"waiting": waiting}}]
-    with pytest.raises(NotInstalled) as raised:
-        observer.Observer(api.cluster()).ensure(Source(), 0.3)
-    assert ("no node can pull" in str(raised.value)) is at_once

@@ -15,7 +15,7 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Unknown
 from holdfast.clusters.existing import ExistingProvider
-from holdfast.observer import install
+from holdfast.observer import install, rollout
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.runner import profile_trial
@@ -26,8 +26,8 @@ from support.tests.components.web.test_pages import pages
 from support.tests.controls.control import fake
 from support.tests.fakes.certificates import served
 from support.tests.fakes.kubelet_fake import api_before, real_agent
+from support.tests.fakes.nodes_fake import Nodes
 from support.tests.fakes.small_api import small_api
-from support.tests.running.test_equipment import installed
 
 PLATFORM = ExistingProvider([], "")
 DATABASE = {"postgres": {"orders": {"statefulset": "orders", "account": {"secret": "orders/password"}}}}
@@ -122,11 +122,13 @@ def test_a_store_that_lets_nobody_in_is_a_difference(
 
 
 def test_an_observer_that_no_node_starts_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(install, "_TAKEN_S", -1.0)
-    api = installed({"a": True}, {})
+    monkeypatch.setattr(rollout, "_PLACED_S", -1.0)
+    api = Nodes()
+    api.status_of = lambda *_: None
     api.put("events", "earlier", install.NAMESPACE, message="looking up service account")
     told = observer_for(api.cluster(), PLATFORM, site())
     assert str(told).startswith("no node starts the suite's observer")
+    assert not api.all("daemonsets")
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ from holdfast.base.cleaning import CleanUps
 from holdfast.faults import janitor
 from holdfast.kube import Json
 from holdfast.kube.errors import error_for
-from holdfast.observer import observer
+from holdfast.observer import agents
 from holdfast.observer.probe_pods import ProbePods
 from holdfast.profiles.observer import Source
 from holdfast.quota import quota
@@ -35,7 +35,7 @@ def suite(source: Source) -> Json:
 
 
 PODS: dict[str, Any] = {
-    "observer": lambda source: observer.WORKLOAD._objects(source)[-1]["spec"]["template"],
+    "observer": lambda source: agents.WORKLOAD._objects(source)[-1]["spec"]["template"],
     "janitor": lambda source: janitor.WORKLOAD._objects(source)[-1]["spec"]["template"],
     "stranger": stranger,
     "suite": suite,

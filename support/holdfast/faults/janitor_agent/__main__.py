@@ -18,7 +18,8 @@ CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 def main() -> None:
     """Polls forever."""
-    janitor = Janitor(HttpApi(api_server(os.environ), CREDENTIALS), (CREDENTIALS / "namespace").read_text().strip())
+    api, namespace = HttpApi(api_server(os.environ), CREDENTIALS), (CREDENTIALS / "namespace").read_text().strip()
+    janitor = Janitor(api, namespace, name=os.environ["JANITOR_NAME"])
     readiness, address = Readiness(), os.environ["POD_IP"]
     listening = socket.create_server(
         (address, READY_PORT), family=socket.AF_INET6 if ":" in address else socket.AF_INET

@@ -40,7 +40,7 @@ class Api(Protocol):
     def patch(self, path: str, patch: Sequence[Json]) -> str:
         """Applies a JSON patch; returns the error, or ""."""
 
-    def post(self, path: str, body: Json) -> str:
+    def post(self, path: str, body: Json, **headers: str) -> str:
         """POSTs JSON to a path of the API server, or to a URL; returns the error, or ""."""
 
     def command(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
@@ -85,9 +85,9 @@ class HttpApi:
             return f"{path}: {error}"
         return ""
 
-    def post(self, path: str, body: Json) -> str:
+    def post(self, path: str, body: Json, **headers: str) -> str:
         try:
-            self._send("POST", path, json.dumps(body).encode()).close()
+            self._send("POST", path, json.dumps(body).encode(), headers=headers).close()
         except OSError as error:  # HTTPError and URLError among them
             return f"{path}: {error}"
         return ""
@@ -109,9 +109,17 @@ class HttpApi:
         with contextlib.closing(stream):
             return _outcome(stream, pod)
 
-    def _send(self, method: str, path: str, body: bytes | None = None, content: str = "application/json") -> Any:
+    def _send(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None = None,
+        content: str = "application/json",
+        headers: Mapping[str, str] | None = None,
+    ) -> Any:
         ours = path.startswith("/")  # the token goes to the API server alone
-        request = urllib.request.Request(f"{self._server}{path}" if ours else path, body, method=method)  # noqa: S310
+        url = f"{self._server}{path}" if ours else path
+        request = urllib.request.Request(url, body, dict(headers or {}), method=method)  # noqa: S310
         if ours:
             request.add_header("Authorization", f"Bearer {self._token()}")
         request.add_header("Content-Type", content)

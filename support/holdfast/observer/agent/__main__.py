@@ -18,12 +18,14 @@ _STACK = 256 * 1024  # bytes per thread, enough for a lookup
 
 async def main() -> None:
     """Serves until SIGTERM or SIGINT."""
+    if not (token := os.environ.pop("OBSERVER_TOKEN", "")):  # not for the processes of probes
+        raise SystemExit("OBSERVER_TOKEN is empty: the agent would answer anybody.")
     threading.stack_size(_STACK)
     loop = asyncio.get_running_loop()
     loop.set_default_executor(ThreadPoolExecutor(_LOOKUPS, "lookup"))
     folder = Path(os.environ.get("OBSERVER_DATA", "/var/lib/observer"))
     runs = Runs(folder)
-    server = Server(runs, os.environ.get("NODE_NAME", ""))
+    server = Server(runs, os.environ.get("NODE_NAME", ""), token)
     listening = await server.serve(os.environ.get("OBSERVER_HOST", ""), int(os.environ.get("OBSERVER_PORT", "8088")))
     ended = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import hmac
 import json
 from collections.abc import Mapping
 from typing import Any
@@ -14,19 +15,22 @@ from .runs import Runs, now
 from .web import BadHttp, read_body, read_head
 
 _READ_WITHIN_S = 10.0  # seconds for a request to arrive; it comes from the API server, whole
+TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (not Authorization: the API server's proxy takes that for itself)
+_PIECE = 64 * 1024  # bytes
 _JSON = "application/json"
 _LINES = "application/x-ndjson"
 Served = tuple[int, str, bytes]
 
 
 class Server:
-    """Answers GET /clock, POST /ask, POST /runs, POST /runs/{id}/mark, /pace and /stop, GET /runs/{id}/lines.
+    """Answers GET /clock, POST /ask, POST /runs, POST /runs/{id}/mark, /pace, /brake and /stop, GET /runs/{id}/lines.
 
     POST /stop ends all runs of a run of the suite that has died, and removes what they have left.
+    Without the token every request gets 401, but for the kubelet's GET /ready, which tells nothing.
     """
 
-    def __init__(self, runs: Runs, node: str) -> None:
-        self._runs, self._node = runs, node
+    def __init__(self, runs: Runs, node: str, token: str) -> None:
+        self._runs, self._node, self._token = runs, node, token.encode()
 
     async def serve(self, host: str, port: int) -> asyncio.Server:
         return await asyncio.start_server(self._connection, host, port, limit=64 * 1024)  # bytes of one line
@@ -47,6 +51,11 @@ class Server:
         try:
             first, headers = await read_head(reader)
             method, target, _ = first.split(" ", 2)
+            if (method, target) == ("GET", "/ready"):
+                return _told(200, {})
+            if not hmac.compare_digest(headers.get(TOKEN_HEADER, "").encode(), self._token):
+                await _discard(reader, int(headers.get("content-length", 0)))
+                return _told(401, {"error": "the token is missing or wrong"})
             return f"{method} {target}", await read_body(reader, headers, until_end=False)
         except (BadHttp, ValueError) as error:
             return _told(400, {"error": str(error)})
@@ -90,6 +99,9 @@ class Server:
             asked = _object(body)
             self._runs.get(name).allow(float(asked["most"]), dense=bool(asked["dense"]))
             return _told(200, {"now": now()})
+        if (method, what) == ("POST", "brake"):
+            self._runs.get(name).brake(armed=bool(_object(body)["armed"]))
+            return _told(200, {"now": now()})
         if (method, what) == ("POST", "stop"):
             self._runs.get(name).stop()
             return _told(200, {"now": now()})
@@ -97,6 +109,12 @@ class Server:
             start = int(parse_qs(query).get("from", ["0"])[0])
             return 200, _LINES, self._runs.lines(name, start)
         return _told(404, {"error": f"a run has no {what}"})
+
+
+async def _discard(reader: asyncio.StreamReader, length: int) -> None:
+    """Closing a connection with unread bytes would reset it before the answer arrives."""
+    while length > 0 and (piece := await reader.read(min(length, _PIECE))):
+        length -= len(piece)
 
 
 def _object(body: bytes) -> Mapping[str, Any]:

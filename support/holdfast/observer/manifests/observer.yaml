@@ -1,35 +1,24 @@
-# One agent on every node, so that writers can run on either side of a cut. It stays wherever a node is in
-# trouble, asks for next to nothing, and carries no right on the cluster.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: holdfast
-  labels: {app.kubernetes.io/managed-by: holdfast}
----
+# One agent on each node that a profile needs, so that writers can run on either side of a cut. It stays wherever a node
+# is in trouble, asks for next to nothing, and carries no right on the cluster. Its nodes and its token are added to this.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
-  name: observer
+  name: THE-NAME
   namespace: holdfast
-  labels: {app.kubernetes.io/managed-by: holdfast}
+  labels: &labels {holdfast.dev/role: observer, holdfast.dev/instance: THE-NAME, app.kubernetes.io/managed-by: holdfast}
 spec:
-  selector: {matchLabels: {holdfast.dev/role: observer}}
-  updateStrategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 100%}}
+  selector: {matchLabels: {holdfast.dev/instance: THE-NAME}}
+  updateStrategy: {type: OnDelete}  # only its nodes ever change, and that must restart no agent
+  revisionHistoryLimit: 0
   template:
     metadata:
-      labels: {holdfast.dev/role: observer, app.kubernetes.io/managed-by: holdfast}
+      labels: *labels
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 2  # every line is in its file already
       tolerations: [{operator: Exists}]
-      affinity:
-        nodeAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            nodeSelectorTerms:  # virtual nodes of clouds, which run no DaemonSets
-              - matchExpressions:
-                  - {key: type, operator: NotIn, values: [virtual-kubelet]}
-                  - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+      nodeSelector: {kubernetes.io/os: linux}
       dnsConfig:
         # A name server that was lost with a node answers nothing: ask the next one after a second.
         options: [{name: ndots, value: "2"}, {name: timeout, value: "1"}, {name: attempts, value: "2"}]
@@ -46,7 +35,7 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           ports: [{name: http, containerPort: 8088}]
           terminationMessagePolicy: FallbackToLogsOnError  # `describe` tells what an image lacks
-          readinessProbe: {httpGet: {path: /clock, port: http}, periodSeconds: 2, timeoutSeconds: 2}
+          readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 2, timeoutSeconds: 2}
           resources: {requests: {cpu: 120m, memory: 64Mi}, limits: {memory: 256Mi}}  # no CPU limit: it must not be late
           securityContext:
             readOnlyRootFilesystem: true
@@ -56,5 +45,5 @@ spec:
             - {name: agent, mountPath: /opt/agent/observer_agent, readOnly: true}
             - {name: lines, mountPath: /var/lib/observer}
       volumes:
-        - {name: agent, configMap: {name: observer-agent}}
+        - {name: agent, configMap: {name: THE-NAME}}
         - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # a minute of 300 attempts per second takes 6 MB

@@ -1,0 +1,105 @@
+"""Brings the observer's agents to the nodes on which a run needs them."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from holdfast.kube import Json
+from holdfast.kube.client import Cluster
+from holdfast.observer import token
+from holdfast.observer.install import NAMESPACE, OLD_OBSERVER, NotInstalled
+from holdfast.observer.instances import DAEMONSETS, Instance, nodes_of
+from holdfast.observer.placement import Placement
+from holdfast.observer.rollout import NoRoom, await_ready
+from holdfast.observer.workload import Workload
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import Source
+
+_HERE = Path(__file__).parent
+# Pure Python: the image has the C library that the first one needs.
+_PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe", "python-jsonpath")
+_ROUNDS = 3  # of choosing other nodes, while all that were chosen are full
+WORKLOAD = Workload(DAEMONSETS, "observer", _HERE / "manifests/observer.yaml", _HERE / "agent", _PACKAGES, "probe.py")
+
+
+@dataclass(slots=True)
+class Agents:
+    """The agents that one run uses."""
+
+    instance: Instance
+    placement: Placement
+    nodes: set[str]  # those on which it has asked for one
+    without: list[str]  # nodes on which it has none
+    within: float
+
+    def extend_to(self, node: str) -> None:
+        """For a node to which a pod has moved. Raises NotInstalled, ApiError."""
+        if node not in Placement.of(self.instance.cluster, ()).fit:
+            raise NotInstalled("it is no Linux node that runs DaemonSets")
+        self.instance.join({}, shrink=False, also=[node])
+        try:
+            await_ready(self.instance, WORKLOAD.role, self.within, [node])
+        except NotInstalled:
+            self.instance.join({}, shrink=False, without=[node])
+            raise
+        self.nodes.add(node)
+
+
+def install(
+    cluster: Cluster, source: Source, profiles: Collection[Profile], within: float, *, hasty: bool = False
+) -> Agents:
+    """Waits until an agent is Ready wherever one is needed and can be. Raises NotInstalled, ApiError."""
+    placement, name = Placement.of(cluster, profiles), token.usable_name(cluster, WORKLOAD.name_for(source))
+    with WORKLOAD.installing(cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)) as made:
+
+        def join(others: Collection[str], without: Collection[str]) -> set[str]:
+            users = {home: {*nodes, *others} & placement.fit for home, nodes in placement.hosting.items()}
+            made.instance.join(users, shrink=made.alone and bool(users), also=others, without=without)
+            return ({*others, *placement.busy} & placement.fit) - {*without}
+
+        full: set[str] = set()
+        for attempt in range(1, _ROUNDS + 1):
+            nodes = join(others := placement.others(nodes_of(made.found), full), full)
+            try:
+                rollout = await_ready(made.instance, WORKLOAD.role, within, nodes, hasty=hasty)
+                break
+            except NoRoom:
+                full |= nodes
+                if attempt == _ROUNDS or not placement.others((), full):
+                    raise
+        if rollout.hopeless:  # no pod stays behind that cannot run
+            nodes = join(others, {*full, *rollout.hopeless})
+    without = sorted({*placement.busy, *others} - {*rollout.ready})
+    return Agents(made.instance, placement, nodes, without, within)
+
+
+def forecast(cluster: Cluster, source: Source, profiles: Collection[Profile]) -> str:
+    """On how many nodes the observer runs, and how many of them will pull its image. Raises ApiError."""
+    placement, name = Placement.of(cluster, profiles), token.usable_name(cluster, WORKLOAD.name_for(source))
+    found = Instance(cluster, DAEMONSETS, name).read()
+    current = nodes_of(found) if found else set()
+    nodes = (placement.busy & placement.fit) | placement.others(current)
+    lacking = [one for one in placement.nodes if one["metadata"]["name"] in nodes - current]
+    pulling = sum(not _has_image(one, source.image) for one in lacking)
+    return (
+        f"The observer runs on {len(nodes)} of {len(placement.nodes)} nodes; "
+        f"{pulling or 'none'} of them will pull {source.image}."
+    )
+
+
+def open_observer(cluster: Cluster) -> list[str]:
+    """A warning if the observer of an earlier release is installed. Raises ApiError."""
+    if not Instance(cluster, DAEMONSETS, OLD_OBSERVER).read():
+        return []
+    return [
+        f"The DaemonSet {NAMESPACE}/{OLD_OBSERVER} of an earlier release relays requests for any pod, without a token. "
+        "This release does not use it; `holdfast uninstall` removes it when no other team does."
+    ]
+
+
+def _has_image(node: Json, image: str) -> bool:
+    names = (name for one in node.get("status", {}).get("images") or [] for name in one.get("names") or [])
+    return any(name == image or name.endswith(f"/{image}") for name in names)

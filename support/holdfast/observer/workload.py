@@ -1,0 +1,198 @@
+"""Installs one of holdfast's own workloads, with its code in a ConfigMap.
+
+Its name ends in a digest of its code, manifest and image. So no installation changes another's pods: a new version
+comes beside the old one, which goes when the new one works and nobody else uses it.
+"""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import importlib.metadata
+import io
+import json
+import zipfile
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.kube import Json
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound
+from holdfast.observer import presence
+from holdfast.observer.install import INSTANCE, MANAGED, NAMESPACE, NotInstalled, ensure_namespace
+from holdfast.observer.instances import Instance, installed, stopped, users_of
+from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast.profiles.stores import KINDS
+
+_NAME = "THE-NAME"  # stands for the workload's name in its manifest
+_ASKED = "holdfast.dev/asked-again"
+_DIGEST_LENGTH = 10  # hexadecimal digits; enough to tell the versions in one cluster apart
+
+
+@dataclass(frozen=True, slots=True)
+class Installing:
+    """A workload that exists, and that nobody removes meanwhile."""
+
+    instance: Instance
+    found: Json
+    alone: bool  # whether no other process uses it
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """One workload of the suite: a manifest that holds it last, and the code that is mounted into it."""
+
+    kind: str  # lower-case plural: "daemonsets" or "deployments"
+    role: str
+    manifest: Path
+    code: Path  # a folder of Python files
+    packages: Sequence[str]  # that the code needs, by their names in the package index; they go with it
+    store_file: str = ""  # a file that each kind of store may add to the code
+
+    def name_for(self, source: Source) -> str:
+        """It sorts before `observer`: of two agents on a node, the client of an earlier release takes the last."""
+        digest = hashlib.sha256(json.dumps([self._manifest(source, _NAME), self._code()], sort_keys=True).encode())
+        for path, content in _package_files(self.packages).items():
+            digest.update(path.encode() + content)
+        return f"holdfast-{self.role}-{digest.hexdigest()[:_DIGEST_LENGTH]}"
+
+    @contextlib.contextmanager
+    def installing(
+        self,
+        cluster: Cluster,
+        name: str,
+        source: Source,
+        namespaces: Collection[str],
+        *,
+        prepare: Callable[[Json], None] = lambda _: None,
+        needed: Callable[[], bool] = lambda: False,
+    ) -> Iterator[Installing]:
+        """Makes the workload if need be, without pods; the block joins it and waits for them. Raises ApiError.
+
+        After the block the profiles of these namespaces leave its other versions. If the block fails, they leave this
+        one instead, unless it works or is `needed` all the same. `prepare` gets the workload before it is made.
+        """
+        instance = Instance(cluster, self.kind, name)
+        with presence.installing(cluster, namespaces) as present:
+            try:
+                others: list[presence.Entry] = []
+                with contextlib.suppress(NotFound, Forbidden):  # the namespace is missing, or being deleted
+                    others = present.use(name)
+                found = instance.read()
+                if not found or not _has_ready_pods(found):
+                    ensure_namespace(cluster)
+                    others = present.use(name)
+                    found = self._make(instance, source, prepare)
+                yield Installing(instance, found, not any(name in one.uses for one in others))
+            except BaseException as error:
+                _withdraw(instance, present, namespaces, needed, error)
+                raise
+            with contextlib.suppress(ApiError):  # the next run tries again
+                self._retire(instance, namespaces)
+
+    def _make(self, instance: Instance, source: Source, prepare: Callable[[Json], None]) -> Json:
+        cluster = instance.cluster
+        *before, workload = self._objects(source, instance.name)
+        for body in before:
+            cluster.apply(body)
+        prepare(workload)
+        with contextlib.suppress(Conflict):
+            return cluster.create(self.kind, _merged(workload, {"spec": stopped(self.kind)}), NAMESPACE)
+        # The controller backs off after failed creations; a change makes it retry.
+        asked = {"metadata": {"annotations": {_ASKED: cluster.now().isoformat()}}}
+        return cluster.patch(self.kind, instance.name, asked, NAMESPACE)
+
+    def _retire(self, current: Instance, namespaces: Collection[str]) -> None:
+        """Accounts of one team may differ in where they keep the token: such twins do not supersede each other."""
+        for found in installed(current.cluster, self.kind, self.role) if namespaces else ():
+            name = found["metadata"]["name"]
+            twin = name.startswith(current.name) or current.name.startswith(name)
+            if not twin and users_of(found).keys() & namespaces:
+                with presence.removing(current.cluster) as runs:
+                    if not any(name in one.uses for one in runs):  # else a later run retires it
+                        _release(Instance(current.cluster, self.kind, name), namespaces)
+
+    def _manifest(self, source: Source, name: str) -> list[Json]:
+        text = self.manifest.read_text(encoding="utf-8").replace(_NAME, name)
+        bodies = list(yaml.safe_load_all(text))
+        spec = bodies[-1]["spec"]["template"]["spec"]
+        for container in spec["containers"]:
+            container["image"] = source.image or OWN_IMAGE
+        spec |= source.opening() | {"securityContext": source.security(volumes=True)}
+        return bodies
+
+    def _code(self) -> dict[str, str]:
+        files = {file.name: file for file in sorted(self.code.glob("*.py"))}
+        if self.store_file:
+            files |= {f"{module}.py": file for module, file in KINDS.beside(self.store_file).items()}
+        return {name: file.read_text(encoding="utf-8") for name, file in files.items()}
+
+    def _objects(self, source: Source, name: str = _NAME) -> list[Json]:
+        *before, workload = self._manifest(source, name)
+        config_map = {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": name, "namespace": NAMESPACE, "labels": {**MANAGED, INSTANCE: name}},
+            "data": self._code(),
+            "binaryData": {"packages.zip": base64.b64encode(_zipped(_package_files(self.packages))).decode()},
+        }
+        return [*before, config_map, workload]
+
+
+def _withdraw(
+    instance: Instance,
+    present: presence.Presence,
+    namespaces: Collection[str],
+    needed: Callable[[], bool],
+    error: BaseException,
+) -> None:
+    """Takes a failed installation away. Raises Refusal if it has to stay."""
+    try:
+        if instance.works() or needed():
+            return
+        present.drop(instance.name)
+        with presence.removing(instance.cluster) as runs:
+            if not any(instance.name in one.uses for one in runs):  # else the last one that gives up does it
+                _release(instance, namespaces)
+    except ApiError as trouble:
+        if isinstance(error, NotInstalled) and not isinstance(trouble, NotFound):
+            sentence = f"{str(error).splitlines()[0].rstrip('.')}. It could not be removed again ({trouble})."
+            raise Refusal(sentence, "Remove it: holdfast uninstall", ExitCode.PLATFORM_FAILED) from error
+
+
+def _release(instance: Instance, namespaces: Collection[str]) -> None:
+    """Of a workload that no run uses."""
+    found = instance.read()
+    if found:
+        instance.leave(namespaces, shrink=True)
+    if not found or users_of(found).keys() <= {*namespaces}:
+        instance.remove()
+
+
+def _has_ready_pods(workload: Json) -> bool:
+    status = workload.get("status", {})
+    return bool(status.get("numberReady") or status.get("readyReplicas"))
+
+
+def _merged(body: Json, change: Json) -> Json:
+    inner = {key: _merged(body[key], one) for key, one in change.items() if isinstance(body.get(key), dict)}
+    return body | change | inner
+
+
+def _package_files(packages: Sequence[str]) -> dict[str, bytes]:
+    files = sorted(file for name in packages for file in importlib.metadata.files(name) or ())
+    return {str(file): file.read_binary() for file in files if file.suffix == ".py" and "tests" not in file.parts}
+
+
+def _zipped(files: Mapping[str, bytes]) -> bytes:
+    """A reproducible archive for zipimport."""
+    whole = io.BytesIO()
+    with zipfile.ZipFile(whole, "w") as archive:
+        for path, content in files.items():
+            archive.writestr(zipfile.ZipInfo(path), content, zipfile.ZIP_DEFLATED)
+    return whole.getvalue()
