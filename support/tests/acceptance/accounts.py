@@ -21,9 +21,9 @@ from holdfast.clusters.embedded.layout import Folders, Node
 from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
+from holdfast.runner.rbac import RIGHTS_FOR
 
 Json = dict[str, Any]
-ROLE = "holdfast-suite"
 _WRITTEN_S = 5.0  # seconds until the log has a line: it is written with the answer
 _HEEDED_S = 10.0  # seconds until a changed role counts; usually at once
 _READING = ("get", "list", "watch")
@@ -63,19 +63,21 @@ def without(account: Cluster, verb: str, kind: str, place: str | None, subresour
     """While it lasts, the account has lost this right, and the server knows."""
     cluster, resource = administrator(), f"{kind}/{subresource}" if subresource else kind
     word = "roles" if place else "clusterroles"
-    before = cluster.get(word, ROLE, place)["rules"]
-    after = []
-    for rule in before:
-        kept = {**rule, "resources": [one for one in rule["resources"] if one != resource]}
-        rest = {**rule, "resources": [resource], "verbs": [one for one in rule["verbs"] if one != verb]}
-        hit = resource in rule["resources"]
-        after += [one for one in ((kept, rest) if hit else (rule,)) if one["resources"] and one["verbs"]]
-    cluster.patch(word, ROLE, {"rules": after}, place)
+    before = {one["metadata"]["name"]: one["rules"] for one in cluster.list(word, place, RIGHTS_FOR)}
+    for name, rules in before.items():
+        after = []
+        for rule in rules:
+            kept = {**rule, "resources": [one for one in rule["resources"] if one != resource]}
+            rest = {**rule, "resources": [resource], "verbs": [one for one in rule["verbs"] if one != verb]}
+            hit = resource in rule["resources"]
+            after += [one for one in ((kept, rest) if hit else (rule,)) if one["resources"] and one["verbs"]]
+        cluster.patch(word, name, {"rules": after}, place)
     try:
         _heeded(account, verb, kind, place, subresource, allowed=False)
         yield
     finally:
-        cluster.patch(word, ROLE, {"rules": before}, place)
+        for name, rules in before.items():
+            cluster.patch(word, name, {"rules": rules}, place)
         _heeded(account, verb, kind, place, subresource, allowed=True)
 
 

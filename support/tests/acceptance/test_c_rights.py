@@ -7,10 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+import yaml
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run
 from holdfast.kube import Cluster
+from holdfast.profiles.files import file_of
 from holdfast.report import folders as places
 from holdfast.report.verdict import Result, read_results
 from holdfast.runner.conclusion import scenarios_by_promise
@@ -24,15 +26,23 @@ SYSTEM, ACCOUNT = "jewelry-shop", "holdfast:suite"
 
 
 @pytest.fixture(scope="module")
-def config(run: Run, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A kubeconfig of the account that has what `holdfast rights` prints."""
-    roles = run(HOLDFAST, "rights").text
+def roles(run: Run, tmp_path_factory: pytest.TempPathFactory) -> str:
+    """What `holdfast rights` prints for the shop, with the consent that its probe pods need."""
+    body = yaml.safe_load(file_of(SYSTEM).read_text())
+    body["allow"]["namespaces"] = "Only tests use this cluster."
+    (file := tmp_path_factory.mktemp("profile") / "shop.yaml").write_text(yaml.safe_dump(body))
+    return run(HOLDFAST, "rights", "--profile", str(file)).text
+
+
+@pytest.fixture(scope="module")
+def config(roles: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """A kubeconfig of the account that has them."""
     accounts.grant(roles)
     yield accounts.kubeconfig_of(ACCOUNT, tmp_path_factory.mktemp("account"))
     accounts.withdraw(roles)
 
 
-def test_what_breaks_nothing_needs_the_first_part_only(run: Run, config: Path) -> None:
+def test_what_breaks_nothing_needs_the_first_part_only(run: Run, roles: str, config: Path) -> None:
     """The roles of `rights look`: with a shop of its own, and a look at what dead runs have left."""
     accounts.grant(run(HOLDFAST, "rights", "look").text)
     try:
@@ -40,7 +50,7 @@ def test_what_breaks_nothing_needs_the_first_part_only(run: Run, config: Path) -
         assert ran.code == 0, ran.trouble
         refused(run(BEHAVE, "--tags", "@JS-1152", env={"HOLDFAST_KUBECONFIG": str(config)}), ExitCode.MISSING_RIGHT)
     finally:  # the next test is not about this one's mistakes
-        accounts.grant(run(HOLDFAST, "rights").text)
+        accounts.grant(roles)
 
 
 @pytest.mark.usefixtures("config")
