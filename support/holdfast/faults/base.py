@@ -209,7 +209,7 @@ class FaultRunner:
                 with self._unless_reverted(fault):
                     proof = fault.verify_injected(cluster, within)
         except BaseException as error:
-            self._undo(fault, intent)
+            self._undo(fault, intent, within)
             if isinstance(error, Exception):
                 self._stop.demand(although_cleaning=True)
             raise
@@ -275,10 +275,12 @@ class FaultRunner:
                 stack.callback(lambda one: seen.append(self.end(one, within=within)), injection)
         return seen
 
-    def _undo(self, fault: Fault, intent: Intent) -> None:
+    def _undo(self, fault: Fault, intent: Intent, within: float) -> None:
         """After a failed injection: best effort now; the intent stays for the janitor when even that fails."""
         with contextlib.suppress(Exception):
             self._revert(fault, intent.remedies)
+            if getattr(fault, "defective", False):
+                fault.verify_reverted(self._cluster, within)
             intents.remove(self._cluster, intent.name)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from hamcrest import empty, equal_to, is_not
+from hamcrest import anything, equal_to, has_item
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
@@ -89,7 +89,7 @@ class Released:
 
         seen(begun, equal_to(True), within, f"{self.target} must be rolled out")
         proof = f"{self.what} is being rolled out in {self._names}"
-        return f"{proof}; {self._show_defect(cluster, within)}" if self._defective else proof
+        return f"{proof}; {self._show_defect(cluster, within)}" if self.defective else proof
 
     def _show_defect(self, cluster: Cluster, within: float) -> str:
         """Old pods may have to stop first."""
@@ -102,7 +102,7 @@ class Released:
 
         grace = max(one.original["spec"].get("terminationGracePeriodSeconds", 0) for one in self._changes)
         wanted = "wait for its image" if pulled else "be made"
-        return seen(look, is_not(empty()), within + grace, f"A pod of {self.target} must {wanted}")[0]
+        return seen(look, has_item(anything()), within + grace, f"A pod of {self.target} must {wanted}")[0]
 
     def revert(self, cluster: Cluster) -> None:
         """Restores the template, but for what others have changed in it meanwhile. Idempotent."""
@@ -134,7 +134,8 @@ class Released:
         return " + ".join((self.deployment, *self.others))
 
     @property
-    def _defective(self) -> bool:
+    def defective(self) -> bool:
+        """Whether it is not meant to start; its pods or its ReplicaSet then outlast `revert`."""
         return bool(DEFECTIVE.items() <= self.change.get("metadata", {}).get("labels", {}).items())
 
     @property
@@ -151,7 +152,7 @@ class Released:
     @property
     def _stuck(self) -> list[ByDeletion]:
         """A StatefulSet waits for a pod that cannot start for ever, also after its template was restored."""
-        return [self._defective_pods] if self.workload == "statefulsets" and self._defective else []
+        return [self._defective_pods] if self.workload == "statefulsets" and self.defective else []
 
     def _replica_sets(self, cluster: Cluster) -> list[Json]:
         uids = {one.before["metadata"]["uid"] for one in self._changes}

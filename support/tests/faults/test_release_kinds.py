@@ -129,6 +129,15 @@ def test_a_missing_image_is_proved_only_by_a_pod_that_cannot_get_it(container: J
     assert templates(cluster, "deployments") == [TEMPLATE]
 
 
+def test_a_statefulset_does_not_keep_a_pod_whose_defect_could_not_be_proved() -> None:
+    cluster = having("statefulsets", "till")
+    cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING, "ContainerCreating"), "shop")
+    with pytest.raises(FaultFailed, match="must wait for its image"):
+        runner(cluster).inject(release("statefulsets", BROKEN), within=0.01)
+    assert "delete pods till-1" in cluster.mutations
+    assert read_all(cluster.as_cluster()) == []
+
+
 def test_a_self_heal_that_leaves_the_label_is_noticed() -> None:
     cluster = having("deployments", "till")
     cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING), "shop")
