@@ -1,10 +1,11 @@
 """Intents: ConfigMaps that record a fault and how to revert it, written before it is injected.
 
-List them with: kubectl -n holdfast get configmaps -l holdfast.dev/intent=true -o yaml
+List them with: kubectl -n holdfast get configmaps -l holdfast.dev/intent -o yaml
 """
 
 from __future__ import annotations
 
+import contextlib
 import json
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
@@ -15,11 +16,11 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, NotFound
 from holdfast.kube.kinds import kind_of
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import NAMESPACE, OLD_JANITOR
 
 INTENT = "holdfast.dev/intent"
 RUN = "holdfast.dev/run"
-LABELS = f"{INTENT}=true"
+LABELS = INTENT  # with any value
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,7 +181,12 @@ def is_elsewhere(intent: Intent, run: str, namespace: str) -> bool:
 
 def write(cluster: Cluster, intent: Intent) -> None:
     """Creates the ConfigMap; the fault must not be injected if this raises."""
-    cluster.create("configmaps", intent.body(), NAMESPACE)
+    body = intent.body()
+    with contextlib.suppress(NotFound):
+        # An earlier release's janitor takes every intent with the value "true", and would revert it a second time.
+        cluster.get("deployments", OLD_JANITOR, NAMESPACE)
+        body["metadata"]["labels"][INTENT] = "own-janitor"
+    cluster.create("configmaps", body, NAMESPACE)
 
 
 def postpone(cluster: Cluster, intent: Intent, seconds: float) -> None:

@@ -265,6 +265,7 @@ def _unready_endpoints(system: Installation, current: Release, seen: Rollout) ->
 
 
 def take_back(world: World) -> None:
+    world.suite.check_lease()  # afterwards nobody could tell that GitOps had been first
     injector(world).end(world.things.get(Release).injection)
 
 

@@ -27,6 +27,7 @@ from holdfast.scenario.world import World
 from holdfast.web.causes import causes_of_errors
 from holdfast.workloads import fault_window, rollout
 from support.tests.components.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
+from support.tests.components.web.test_any_workload import release_without_image
 from support.tests.controls.customers import attempts, customers
 from support.tests.fakes.certificates import served
 from support.tests.fakes.faults_fakes import ready_pod
@@ -146,7 +147,7 @@ def test_a_release_is_in_effect_until_its_last_old_pod_is_gone(world: World) -> 
 
 
 def test_a_version_that_cannot_start_is_in_effect_until_it_is_taken_back(world: World) -> None:
-    world.things.put(rollout.release_defect("a program that cannot be downloaded", world))
+    world.things.put(release_without_image(world, world.suite.cluster))
     assert rollout.is_stuck(world)
     seen = judged.served(world)
     assert seen.effect
