@@ -15,6 +15,8 @@ import pytest
 
 from holdfast.base.catalogue import promises
 from holdfast.report import outcome
+from support.tests import forked
+from support.tests.patience import HUNG_S
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 SECRET = "hunter" + "22"
@@ -57,7 +59,7 @@ def behave(folder: Path, *arguments: str, kind: str = "", console: str = "plain"
     command = [sys.executable, "-m", "behave", f"--runner={RUNNER}", "-f", FORMATTER, "-o", str(folder / "unused")]
     command += ["-f", console, "-o", "-", "--junit", "--junit-directory", str(folder), *arguments, "features"]
     environment = {**os.environ, "HOLDFAST_RUN_DIR": str(folder), "MIXTURE": kind}
-    ended = subprocess.run(command, cwd=MIXTURE, env=environment, capture_output=True, text=True, timeout=60)
+    ended = forked.run(command, cwd=MIXTURE, env=environment)
     return Run(ended.returncode, ended.stdout + ended.stderr, folder)
 
 
@@ -279,7 +281,7 @@ def test_a_console_that_cannot_print_a_character_prints_its_number(tmp_path: Pat
     (tmp_path / "a.feature").write_text("Feature: Chain 链", encoding="utf-8")
     command = [sys.executable, "-m", "behave", f"--runner={RUNNER}", "-f", "plain", "a.feature"]
     environment = {**os.environ, "PYTHONIOENCODING": encoding}
-    ended = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=60)
+    ended = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=HUNG_S)
     assert "Ring \\u73af\n" in ended.stdout, ended.stderr
     assert "Feature: Chain \\u94fe\n" in ended.stdout, ended.stderr
 

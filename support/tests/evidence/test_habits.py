@@ -18,6 +18,7 @@ from holdfast.report import folders
 from holdfast.report.labels import labels_of, links_of
 from holdfast.runner import conclusion
 from holdfast.runner.runner import HoldfastRunner, refuse_foreign_start
+from support.tests import forked
 from support.tests.evidence.test_formatter import FORMATTER, MIXTURE, RUNNER, Run
 
 CONFIGURATION = f"""
@@ -47,7 +48,7 @@ def test_the_projects_configuration_keeps_console_and_report(
     (project / "pyproject.toml").write_text(CONFIGURATION)
     command = [sys.executable, "-m", "behave", "--tags", "@smoke and not @JS-501", *arguments]
     environment = {**os.environ, "HOLDFAST_RUN_DIR": str(tmp_path), "MIXTURE": ""}
-    ended = subprocess.run(command, cwd=project, env=environment, capture_output=True, text=True, timeout=60)
+    ended = forked.run(command, cwd=project, env=environment)
     assert ended.returncode == 0, ended.stdout
     assert console in ended.stdout
     wanted = [] if "--dry-run" in arguments else ["Passes outside of a rule"]
@@ -104,9 +105,7 @@ def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -
 
 def test_who_starts_behave_elsewhere_is_told_where() -> None:
     command = [sys.executable, "-m", "behave", "--tags", "@JS-101"]
-    ended = subprocess.run(
-        command, cwd=project_dir() / "features", capture_output=True, text=True, timeout=60, check=False
-    )
+    ended = forked.run(command, cwd=project_dir() / "features")
     assert ended.returncode == ExitCode.USAGE
     assert f"Run it in {project_dir()}," in ended.stderr
 
@@ -155,9 +154,9 @@ def test_any_character_may_stand_anywhere(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "behave", f"--runner={RUNNER}", "-f", FORMATTER, "-o", "unused", "-f", "plain"]
     command += ["--junit", "--junit-directory", str(tmp_path), "features"]
     environment = {**os.environ, "HOLDFAST_RUN_DIR": str(tmp_path), "PYTHONPATH": str(project_dir())}
-    ended = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, timeout=60, check=False)
-    assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stderr.decode()
-    run = Run(ended.returncode, ended.stdout.decode(), tmp_path)
+    ended = forked.run(command, cwd=tmp_path, env=environment)
+    assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stderr
+    run = Run(ended.returncode, ended.stdout, tmp_path)
     assert sorted(result["status"] for result in run.results.values()) == ["failed", "passed"]
     assert [case[0].tag if len(case) else "" for case in run.junit.iter("testcase")] == ["failure", ""]
 

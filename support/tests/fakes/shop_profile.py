@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import yaml
@@ -13,6 +12,12 @@ from holdfast.profiles import load_profile
 from holdfast.profiles.live import completed
 
 _MANIFESTS = project_dir() / "support" / "holdfast_examples" / "jewelry_shop" / "manifests"
+_BODIES = [
+    body
+    for file in sorted(_MANIFESTS.glob("*.yaml"))
+    for body in yaml.load_all(file.read_text(encoding="utf-8"), yaml.CSafeLoader)
+    if isinstance(body, dict)
+]
 
 
 class _Delivered:
@@ -20,14 +25,9 @@ class _Delivered:
 
     def get(self, kind: str, name: str, _: str) -> Any:
         """The workload of that name."""
-        for file in sorted(Path(_MANIFESTS).glob("*.yaml")):
-            for body in yaml.safe_load_all(file.read_text(encoding="utf-8")):
-                if (
-                    isinstance(body, dict)
-                    and f"{str(body.get('kind')).lower()}s" == kind
-                    and body["metadata"]["name"] == name
-                ):
-                    return body
+        for body in _BODIES:
+            if f"{str(body.get('kind')).lower()}s" == kind and body["metadata"]["name"] == name:
+                return body
         raise NotFound(404, "NotFound", name)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 import sys
 from pathlib import Path
 from typing import Any
@@ -15,6 +14,7 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.profiles import load_profile
+from support.tests import forked
 from support.tests.running.test_readme import blocks
 
 MANUAL, README = project_dir() / "support/docs/journeys.md", project_dir() / "README.md"
@@ -66,7 +66,7 @@ def holdfast(folder: Path, *words: str) -> tuple[int, str]:
     variables = {name: one for name, one in os.environ.items() if not name.startswith("HOLDFAST_")}
     variables["KUBECONFIG"] = str(folder / "no-cluster")
     command = [sys.executable, "-m", "holdfast.cli", *words]
-    ran = subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False)
+    ran = forked.run(command, cwd=folder, env=variables)
     return ran.returncode, ran.stdout + ran.stderr
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 import os
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
+from support.tests import forked
 from support.tests.controls.table import CONTROLS
 
 HOME = Path(__file__).parents[1] / "controls"
@@ -25,7 +25,7 @@ def ended(tmp_path_factory: pytest.TempPathFactory) -> dict[tuple[str, str], tup
     folder = tmp_path_factory.mktemp("controls")
     command = [sys.executable, "-m", "behave", "-f", FORMATTER, "-o", "unused", "-f", "plain", "-o", "-", "features"]
     environment = {**os.environ, "HOLDFAST_RUN_DIR": str(folder)}
-    ran = subprocess.run(command, cwd=HOME, env=environment, capture_output=True, text=True, timeout=120, check=False)
+    ran = forked.run(command, cwd=HOME, env=environment)
     found = {}
     for file in folder.glob("results/*-result.json"):
         result = json.loads(file.read_text())
@@ -61,7 +61,7 @@ def test_every_control_runs_and_their_number_only_grows(ended: dict[tuple[str, s
 def test_every_sentence_has_a_control() -> None:
     """A new Then-sentence comes with a shop over which it turns red."""
     command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", CATALOGUE]
-    told = subprocess.run(command, cwd=HOME, capture_output=True, text=True, timeout=60, check=False).stdout
+    told = forked.run(command, cwd=HOME).stdout
     assert "    e.g. Then " in told
     without = re.findall(r"^Then (.*)\n(?:    .*\n)*?    \(no feature uses it\)", told, re.MULTILINE)
     assert not without, f"{len(without)} sentences without a control: {'; '.join(without)}"

@@ -23,11 +23,11 @@ from holdfast.runner.in_cluster import agent, archives, run
 from holdfast.runner.in_cluster.job import Job
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
+from support.tests.patience import HUNG_S
 from support.tests.running.test_again import FEATURE, STEPS
 from support.tests.running.test_parallel import ALONE, PARALLEL, Ran, behave
 
 Pod = subprocess.Popen[bytes]
-_WITHIN_S = 20.0  # seconds for Python to start or end on a busy machine
 # In the place of behave: one result, half of another, and an end in good order.
 _RUN = """
 import pathlib, signal, sys, time
@@ -58,7 +58,7 @@ def pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Pod]:
             archive = archives.packed({f"{agent.PROJECT}/run.py": _RUN})
             ask("unpack", archive, size=len(archive))
             ask("begin", words=["run.py"], variables={})
-            eventually(lambda _: base64.b64decode(news()["output"]), equal_to(b"begun"), _WITHIN_S, "It must begin")
+            eventually(lambda _: base64.b64decode(news()["output"]), equal_to(b"begun"), HUNG_S, "It must begin")
             yield first
         finally:
             first.terminate()
@@ -72,19 +72,19 @@ def test_what_is_whole_comes_back_once(pod: Pod) -> None:
 
 def test_a_run_that_is_stopped_tells_how_it_ended(pod: Pod) -> None:
     ask("stop")
-    eventually(lambda _: news()["code"], equal_to(7), _WITHIN_S, "It must end")
+    eventually(lambda _: news()["code"], equal_to(7), HUNG_S, "It must end")
     assert pod.poll() is None
 
 
 def test_a_pod_that_has_to_go_repairs_and_tells_nothing_more(pod: Pod) -> None:
     pod.terminate()
-    assert (pod.wait(_WITHIN_S), news()) == (1, {})
+    assert (pod.wait(HUNG_S), news()) == (1, {})
     assert Path(agent.PROJECT, "repaired").exists()
 
 
 def test_a_pod_that_nobody_asks_repairs_and_completes_its_job(pod: Pod) -> None:
     os.utime("asked", (0, 0))
-    assert pod.wait(_WITHIN_S) == 0
+    assert pod.wait(HUNG_S) == 0
     assert Path(agent.PROJECT, "repaired").exists()
 
 

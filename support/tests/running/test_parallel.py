@@ -24,6 +24,8 @@ from holdfast.runner import lifecycle
 from holdfast.runner.order import harm_of, narrowed, order_of, seed_from
 from holdfast.runner.worker import Console
 from holdfast_examples.jewelry_shop.binding.shops import Naming
+from support.tests import forked
+from support.tests.patience import HUNG_S
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 PLAIN = "behave.runner:Runner"
@@ -59,9 +61,7 @@ def command(project: Path, folder: Path, runner: str, *arguments: str) -> tuple[
 
 def behave(project: Path, folder: Path, runner: str, *arguments: str, **variables: str) -> Ran:
     words, environment = command(project, folder, runner, *arguments)
-    ended = subprocess.run(
-        words, cwd=project, env=environment | variables, capture_output=True, text=True, timeout=60, check=False
-    )
+    ended = forked.run(words, cwd=project, env=environment | variables)
     return Ran(ended.returncode, ended.stdout + ended.stderr, folder)
 
 
@@ -113,6 +113,9 @@ def before_scenario(context, scenario):
         diary.write(f"{time.monotonic()} begin {scenario.name} {os.getpid()}\\n")
 def after_scenario(context, scenario):
     time.sleep(0.1)
+    patience = time.monotonic() + float(os.environ.get("AWAITS_COMPANY_S", 0))
+    while time.monotonic() < patience and open(os.environ["DIARY"]).read().count(" begin ") < 2:
+        time.sleep(0.02)
     with open(os.environ["DIARY"], "a") as diary:
         diary.write(f"{time.monotonic()} end {scenario.name} {os.getpid()}\\n")
 def after_all(context):
@@ -131,7 +134,7 @@ def dies(context): os.kill(os.getpid(), signal.SIGKILL)
 def long(context):
     with open(os.environ["DIARY"], "a") as diary:
         diary.write(f"{time.monotonic()} inside step {os.getpid()}\\n")
-    time.sleep(30)
+    time.sleep(3600)
 @given("a right is missing")
 def lacking(context): raise Refusal("The account may not do this.", "Grant it.", ExitCode.MISSING_RIGHT)
 @given("it is unsafe")
@@ -165,7 +168,7 @@ def run(tmp_path: Path, home: Path, *arguments: str, **variables: str) -> tuple[
 def test_harmless_scenarios_overlap_and_the_others_are_alone_and_last(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(6)} | {f"d{number}": "all is well" for number in range(3)}
     tags = {"d0": "@disruptive", "d1": "@destructive", "d2": "@serial"}
-    ran, diary = run(tmp_path, project(tmp_path, names, tags), "--jobs", "2")
+    ran, diary = run(tmp_path, project(tmp_path, names, tags), "--jobs", "2", AWAITS_COMPANY_S=str(HUNG_S / 2))
     assert ran.code == 0, ran.text
     spans: dict[str, list[float]] = {}
     for moment, _, name, _ in diary:
@@ -307,12 +310,11 @@ def test_who_stops_a_run_gets_its_clean_ups(tmp_path: Path, how: signal.Signals)
     environment |= {"DIARY": str(diary), "HOLDFAST_SEED": "1"}
     process = subprocess.Popen(words, cwd=home, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT)
     try:
-        for _ in range(200):  # ten seconds at most until two have begun
-            if diary.exists() and diary.read_text().count("inside") == 2:
-                break
+        while not (diary.exists() and diary.read_text().count("inside") == 2):
+            assert process.poll() is None
             time.sleep(0.05)
         process.send_signal(how)
-        assert process.wait(timeout=20) == 1
+        assert process.wait(timeout=HUNG_S) == 1
     finally:
         process.kill()
     words_of_diary = diary.read_text()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import io
-import subprocess
 import sys
 from datetime import date
 from itertools import chain, repeat
@@ -23,6 +22,7 @@ from holdfast.runner import tags
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.runner import TimedSummary
+from support.tests import forked
 from support.tests.lint import check_features
 from support.tests.step_lint import check_steps
 
@@ -146,7 +146,7 @@ def test_every_sentence_has_a_step_and_every_step_a_sentence() -> None:
         "-f",
         "holdfast.runner.step_catalogue:StepCatalogue",
     ]
-    ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, timeout=60, check=False)
+    ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == 0, ended.stdout[-2000:]
     assert "    e.g. When " in ended.stdout
     assert "(no feature uses it)" not in ended.stdout  # former wordings are not listed
@@ -226,7 +226,7 @@ def test_a_selection_from_a_file_of_settings_names_the_file(tmp_path: Path, monk
 
 def test_a_dry_run_refuses_unknown_tags_too() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "--tags", "@JS-999"]
-    ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, timeout=60, check=False)
+    ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == ExitCode.UNKNOWN_TAG
     assert "@JS-999 (in --tags) is not known" in ended.stderr
 

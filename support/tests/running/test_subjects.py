@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import subprocess
 import sys
 from collections.abc import Mapping
 from datetime import date
@@ -24,6 +23,7 @@ from holdfast.report.outcome import FAILED, PASSED, Outcome, explained
 from holdfast.runner import agreed_limits
 from holdfast.runner.order import order_of
 from holdfast.runner.subjects import Subject, for_every_subject, subject_of
+from support.tests import forked
 
 TEXT = """
 Feature: Failover
@@ -195,13 +195,10 @@ def test_both_runners_run_every_subject_and_hide_no_red_one(tmp_path: Path, runn
         (tmp_path / name).write_text(text)
     variables = {"KUBECONFIG": "kubeconfig", "HOLDFAST_PROFILE": "mine.yaml", "HOLDFAST_RUN_DIR": str(tmp_path / "run")}
     words = [f"--runner=holdfast.runner.{runner}", "-f", "holdfast.report.formatter:HoldfastFormatter", "-o", "unused"]
-    ended = subprocess.run(
+    ended = forked.run(
         [sys.executable, "-m", "behave", *words, "-f", "plain", "--junit", "--junit-directory", "run", "features"],
         cwd=tmp_path,
         env={**os.environ, "PYTHONPATH": str(project_dir()), **variables},
-        capture_output=True,
-        text=True,
-        check=False,
     )
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     told = [json.loads(file.read_text()) for file in (tmp_path / "run/results").glob("*-result.json")]

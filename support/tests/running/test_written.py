@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import subprocess
 import sys
 from pathlib import Path
 from typing import Any
@@ -20,6 +19,7 @@ from holdfast.runner import runner
 from holdfast.runner.scenario_checks import refuse_hidden_harm, unknown_sentences
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.world import World
+from support.tests import forked
 
 TEXT = """
 Feature: One
@@ -58,7 +58,7 @@ def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) ->
     (tmp_path / "one.feature").write_text(TEXT)
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words, "."]
     variables = {**os.environ, "PYTHONPATH": str(project_dir())}
-    ended = subprocess.run(command, cwd=tmp_path, env=variables, capture_output=True, text=True, check=False)
+    ended = forked.run(command, cwd=tmp_path, env=variables)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     assert "one.feature:4: this sentence does not exist: Given a shop\n" in ended.stdout
     assert "@given" not in ended.stdout
@@ -67,7 +67,7 @@ def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) ->
 
 def test_a_dry_run_says_that_all_sentences_exist() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "features/jewelry-shop/operating"]
-    ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=False)
+    ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == ExitCode.OK, ended.stdout + ended.stderr
     assert ended.stdout.endswith("\n\nAll sentences exist.\n")
     assert "0 failed" not in ended.stdout
@@ -117,12 +117,12 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     scenarios = [f"  @disruptive\n  Scenario: {one}\n    When {one}\n" for one in faults]
     (tmp_path / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
     command = [sys.executable, "-m", "behave", "--dry-run", "features/web", str(tmp_path / "my.feature")]
-    ended = subprocess.run(command, cwd=project_dir(), capture_output=True, text=True, check=False)
+    ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == ExitCode.USAGE, ended.stdout + ended.stderr
     first, second = ended.stderr.splitlines()
     assert f'my.feature:4: "{faults[0]}" cannot be done: ' in first
     assert "is killed without warning" in first
     assert "my.feature:7: " in second
     listing = ["--format", "holdfast.runner.step_catalogue:StepCatalogue", "-D", "about="]
-    listed = subprocess.run([*command, *listing], cwd=project_dir(), capture_output=True, text=True, check=False)
+    listed = forked.run([*command, *listing], cwd=project_dir())
     assert "an instance of the website: is killed without warning" in listed.stdout, listed.stderr

@@ -20,6 +20,7 @@ from holdfast.profiles.differences import ChangedLimit
 from holdfast.runner import agreed_limits, vocabulary
 from holdfast.runner.reading import mistakes, selection
 from holdfast.runner.reading.spelling import respell
+from support.tests import forked
 from support.tests.fakes.small_api import small_api
 
 HEAD = "Feature: Shop\n"
@@ -228,9 +229,7 @@ def test_a_name_chooses_as_the_results_write_it_or_as_a_pattern(
 def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str]:
     variables = {"HOLDFAST_RUN_DIR": str(folder), "HOLDFAST_KUBECONFIG": str(folder / "kubeconfig")}
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words]
-    ended = subprocess.run(
-        command, cwd=cwd or project_dir(), env=os.environ | variables, capture_output=True, text=True
-    )
+    ended = forked.run(command, cwd=cwd or project_dir(), env=os.environ | variables)
     return ended.returncode, ended.stdout + ended.stderr
 
 
