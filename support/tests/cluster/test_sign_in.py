@@ -7,15 +7,19 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.kube import ApiError, Cluster
+from holdfast.kube import ApiError, Cluster, authentication
 from holdfast.kube.authentication import SignIn
 from holdfast.kube.kubeconfig import Access
 from support.tests.fakes.small_api import make_certificate, small_api
+
+HOUR = 3600.0
 
 
 def program(folder: Path, *lines: str) -> dict[str, Any]:
@@ -34,6 +38,12 @@ def answer(seconds: float | None = None, **status: str) -> str:
     return f"cat <<'END'\n{json.dumps({'kind': 'ExecCredential', 'status': status})}\nEND"
 
 
+def an_hour_later() -> Any:
+    return patch.object(
+        authentication, "time", SimpleNamespace(time=lambda: time.time() + HOUR, monotonic=time.monotonic)
+    )
+
+
 def calls(folder: Path) -> int:
     return len((folder / "calls").read_text().splitlines())
 
@@ -50,11 +60,12 @@ def test_a_program_is_asked_once_for_requests_at_the_same_time(tmp_path: Path) -
 
 
 def test_a_program_is_asked_again_when_its_answer_has_ended(tmp_path: Path) -> None:
-    who = sign_in(program(tmp_path, answer(0.5, token="first")))
+    who = sign_in(program(tmp_path, answer(HOUR, token="first")))
     assert who.credential().authorization == "Bearer first"
-    program(tmp_path, answer(60, token="second"))
-    time.sleep(0.6)  # the life of a token
-    assert who.credential().authorization == "Bearer second"
+    program(tmp_path, answer(2 * HOUR, token="second"))
+    assert who.credential().authorization == "Bearer first"
+    with an_hour_later():
+        assert who.credential().authorization == "Bearer second"
 
 
 def test_after_a_refusal_the_program_is_asked_and_the_request_made_again(tmp_path: Path) -> None:
@@ -123,12 +134,11 @@ def test_the_certificate_of_a_program_is_shown_and_renewed(tmp_path: Path) -> No
     server, client, newer = (make_certificate(tmp_path, name) for name in ("localhost", "client", "newer"))
     pairs = [{"clientCertificateData": one.read_text(), "clientKeyData": one.read_text()} for one in (client, newer)]
     with small_api(server, clients=client) as api:
-        user = program(tmp_path, answer(1, **pairs[0]))
+        user = program(tmp_path, answer(HOUR, **pairs[0]))
         trust = {"certificate-authority": str(server), "tls-server-name": "localhost"}
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, user, **trust), None)
-        program(tmp_path, answer(60, **pairs[1]))
-        time.sleep(1)  # the life of the first one
-        with pytest.raises(ApiError, match="did not answer"):  # the server knows the first one only
+        program(tmp_path, answer(2 * HOUR, **pairs[1]))
+        with an_hour_later(), pytest.raises(ApiError, match="did not answer"):  # the server knows the first one only
             cluster.list("pods", "shop")
 
 

@@ -26,6 +26,7 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.observer.attempts import Attempt
 from holdfast.scenario import incident
 from support.tests.fakes.proxy_fake import CUT, NOTHING, PRICE, STOCK, ProxyCluster, running_proxy
+from support.tests.patience import HUNG_S
 
 VICTIMS = {one.name: one for one in proxy_faults.victims([STOCK, PRICE])}
 
@@ -81,7 +82,8 @@ def test_a_service_is_in_trouble_until_the_fault_ends(
 ) -> None:
     VICTIMS[f"the {PRICE}"].suffer(scene, trouble, 20)
     running.asked.clear()
-    assert [running.call(PRICE, "/price"), running.call(STOCK, "/stock")] == [status, 200]
+    within = 0.5 if status == NOTHING else HUNG_S
+    assert [running.call(PRICE, "/price", within=within), running.call(STOCK, "/stock")] == [status, 200]
     assert running.asked == ["/stock"]
     scene.runner.end_all()
     assert running.call(PRICE) == 200
@@ -94,7 +96,7 @@ def test_a_repaired_service_that_nobody_calls_is_the_cause(running: ProxyCluster
     scene.runner.end_all()
     assert scene.aftermath(8) == [f"the repaired {PRICE} was still not called after 8 s"]
     assert running.call(PRICE, request="r-later") == 200
-    eventually(lambda _: scene.aftermath(8), equal_to([]), 5, "The log must have the call")
+    eventually(lambda _: scene.aftermath(8), equal_to([]), HUNG_S, "The log must have the call")
 
 
 @pytest.mark.parametrize(
@@ -155,11 +157,15 @@ def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyClust
     proxy_faults.delay(scene, STOCK, 0.2, 20)
     running.call(STOCK, request="in-turn")
     running.call(PRICE, request="in-turn")
-    eventually(lambda _: called_sequentially(proxy, ["in-turn"]), equal_to(told), 5, "The calls must be in the log")
+    eventually(
+        lambda _: called_sequentially(proxy, ["in-turn"]), equal_to(told), HUNG_S, "The calls must be in the log"
+    )
+    proxy_faults.delay(scene, STOCK, 2.0, 20)
     with ThreadPoolExecutor() as pool:
         assert list(pool.map(lambda service: running.call(service, request="at-once"), (STOCK, PRICE))) == [200, 200]
+    scene.runner.end_all()
     running.call(STOCK, request="last")
-    eventually(lambda _: proxy.calls(STOCK)[-1]["request_id"], equal_to("last"), 5, "The calls must be in the log")
+    eventually(lambda _: proxy.calls(STOCK)[-1]["request_id"], equal_to("last"), HUNG_S, "The calls must be in the log")
     assert called_sequentially(proxy, ["at-once"]) == []
 
 
@@ -182,14 +188,14 @@ def test_calls_are_counted_for_each_request(running: ProxyCluster) -> None:
         running.call(STOCK, request=request)
     proxy, requests = proxy_of(running.installation), ["counted-1", "counted-2"]
     all_of_them: Any = has_property("by_request", {"counted-1": 1, "counted-2": 2})
-    counted = eventually(lambda _: count(proxy, STOCK, requests), all_of_them, 5, "Calls must be in the log")
+    counted = eventually(lambda _: count(proxy, STOCK, requests), all_of_them, HUNG_S, "Calls must be in the log")
     assert called(1).complaints(counted) == [f"more than 1 calls to the {STOCK} for counted-2: 2"]
     assert called(0).matches(count(proxy, PRICE, requests))
     with pytest.raises(Unknown, match="no request with an ID was answered"):
         count(proxy, STOCK, [])
     running.call(PRICE, request="")
     with pytest.raises(Unknown, match="a call has no request ID"):
-        eventually(lambda _: count(proxy, PRICE, requests), called(1), 5, "The call must be in the log")
+        eventually(lambda _: count(proxy, PRICE, requests), called(1), HUNG_S, "The call must be in the log")
 
 
 def span(name: str, parent: str, service: str, start: int, duration: int, **tags: str) -> dict[str, Any]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import time
+import threading
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -21,6 +21,7 @@ from holdfast.profiles import Profile, load_profile
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.fakes.api_fake import FakeApi
+from support.tests.patience import HUNG_S
 
 
 def seen(api: FakeApi) -> Discovery:
@@ -271,9 +272,9 @@ def test_a_list_that_is_missing_is_named_as_the_cause(error: Unreachable | Forbi
 
 
 def test_nobody_is_waited_for_any_longer_than_promised() -> None:
-    began = time.monotonic()
-    answers = at_once({"quick": lambda: time.sleep(0), "slow": lambda: time.sleep(2)}, within=0.2)
-    assert time.monotonic() - began < 1
+    over = threading.Event()
+    answers = at_once({"quick": lambda: None, "slow": lambda: over.wait(HUNG_S)}, within=0.2)
+    over.set()
     assert answers["quick"] is None
     assert "no answer within 0.2 s" in str(answers["slow"])
 

@@ -16,6 +16,7 @@ from holdfast.scenario.traffic import Traffic, _answers
 from support.tests.controls.customers import FAULT, RATE, attempts, ended
 from support.tests.fakes.faults_fakes import FakeCluster
 from support.tests.fakes.shop_profile import SHOP
+from support.tests.patience import HUNG_S
 
 
 def test_percentiles_are_those_of_all_answers_together(tmp_path: Path) -> None:
@@ -55,7 +56,7 @@ def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str
         return connect()
 
     with use_measured(folder, connecting, profiles):
-        assert begun.wait(5)
+        assert begun.wait(HUNG_S)
     return read_use(folder)
 
 

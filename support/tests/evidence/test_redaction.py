@@ -6,12 +6,12 @@ import base64
 import json
 import re
 import threading
-import time
 from urllib.parse import quote, quote_plus
 
 import pytest
 
 from holdfast.report.redaction import MASK, Redactor
+from support.tests.patience import cpu_seconds
 
 SECRET = "s3cr&t/val\"ue+'x é"
 JWT = "eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJrdWJlcm5ldGVzIn0.c2lnbmF0dXJl-_x"
@@ -192,14 +192,14 @@ def test_a_tree_keeps_its_shape_and_a_kubernetes_secret_its_keys(redactor: Redac
     assert tree["clientSecret"] == "y", "the original is not changed"
 
 
-def test_a_long_log_is_redacted_quickly(redactor: Redactor) -> None:
+def test_a_long_log_is_redacted_in_linear_time(redactor: Redactor) -> None:
     redactor.register(*(f"secret-number-{number}" for number in range(50)))
     line = (
         "2026-11-21T09:14:02.123Z INFO no action. I am (jewelry-shop-db-0), the leader with the lock " + "-" * 80 + "\n"
     )
-    started = time.monotonic()
-    redactor.redact(line * 5_000)  # about 900 kB, more than diagnostics attach for one container
-    assert time.monotonic() - started < 30  # measured 0.6 s on a quiet machine; quadratic behaviour would take minutes
+    redactor.redact(line)
+    # About 900 kB, more than diagnostics attach for one container. Quadratic behaviour would take 2,500 times as long.
+    assert cpu_seconds(redactor.redact, line * 5_000) < 250 * cpu_seconds(redactor.redact, line * 100)
 
 
 def test_registering_from_several_threads_loses_nothing(redactor: Redactor) -> None:

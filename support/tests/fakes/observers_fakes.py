@@ -10,6 +10,8 @@ from typing import Any, TypeVar
 
 import pytest
 
+from support.tests.fakes import idle_clock
+
 T = TypeVar("T")
 Talk = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 NOBODY = 1  # a port of 127.0.0.1 on which nobody listens
@@ -33,7 +35,7 @@ def played(story: Callable[[int], Coroutine[Any, Any, T]], talk: Talk, host: str
         finally:
             server.close()
 
-    return asyncio.run(play())
+    return idle_clock.run(play())
 
 
 def http(status: int, body: object = None, headers: Mapping[str, str] | None = None) -> Talk:

@@ -20,6 +20,7 @@ from holdfast.base.waiting import eventually
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles.model import FaultProxy
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
+from support.tests.patience import HUNG_S
 
 STOCK, PRICE = "stock service", "price service"
 CUT, NOTHING = 0, -1  # in the place of a status: the line was cut, or nothing came in time
@@ -63,17 +64,19 @@ class ProxyCluster(FakeCluster):
         )
 
     def _carry_out(self, _: str, command: Sequence[str]) -> ExecResult:
-        done = subprocess.run(command, env=self.environment, capture_output=True, text=True, timeout=10, check=False)
+        done = subprocess.run(
+            command, env=self.environment, capture_output=True, text=True, timeout=HUNG_S, check=False
+        )
         return ExecResult(done.stdout, done.stderr, done.returncode)
 
     def logs(self, *_: Any, **__: Any) -> str:
         return self._log.read_text()
 
-    def call(self, service: str, path: str = "/", request: str = "r-1") -> int:
+    def call(self, service: str, path: str = "/", request: str = "r-1", within: float = HUNG_S) -> int:
         """One call to a service through the proxy; its status, CUT or NOTHING."""
         url = f"http://{_ADDRESS}:{_PORTS[service]}{path}"
         try:
-            return httpx.get(url, headers={"x-request-id": request}, timeout=1, trust_env=False).status_code
+            return httpx.get(url, headers={"x-request-id": request}, timeout=within, trust_env=False).status_code
         except httpx.RemoteProtocolError:
             return CUT
         except httpx.ReadTimeout:

@@ -105,10 +105,9 @@ def test_what_is_unsafe_is_refused_before_any_store_is_asked() -> None:
 def test_an_instance_that_is_leaving_is_waited_for_as_long_as_it_was_given() -> None:
     cluster, until = shop(), (datetime.now(UTC) + timedelta(seconds=30)).isoformat()
     cluster.put("pods", {"metadata": {"name": "old", "deletionTimestamp": until}}, "shop")
-    going = Timer(0.3, cluster.objects.pop, [("pods", "shop", "old")])
-    going.start()
+    Timer(0.3, cluster.objects.pop, [("pods", "shop", "old")]).start()
     fault_injection.injector(world_of(cluster))
-    assert not going.is_alive()
+    assert ("pods", "shop", "old") not in cluster.objects
 
 
 def test_an_instance_that_should_have_left_long_ago_is_refused_at_once() -> None:

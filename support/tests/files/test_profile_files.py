@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import time
 from pathlib import Path
 
 import pytest
@@ -16,6 +15,7 @@ from holdfast.base.paths import project_dir
 from holdfast.kube.kinds import kind_of
 from holdfast.profiles import Profile, load_profile, profile_names
 from holdfast.profiles.differences import Allow, Lacks
+from support.tests.patience import cpu_seconds
 
 SITE = """\
 promises: [web]
@@ -235,15 +235,18 @@ BEYOND = {
 @pytest.mark.parametrize("kind", BEYOND)
 def test_beyond_a_limit_it_is_refused_within_a_second(kind: str) -> None:
     loaded(SITE)  # what every profile needs is loaded once
-    begun = time.process_time()
-    assert BEYOND[kind][1] in refused(BEYOND[kind][0])
-    assert time.process_time() - begun < 1
+    told = list[str]()
+    assert cpu_seconds(lambda: told.append(refused(BEYOND[kind][0]))) < 1
+    assert BEYOND[kind][1] in told[0]
 
 
 def test_many_entries_take_linear_time() -> None:
-    begun = time.process_time()
-    assert len(loaded(entries(20_000)).workloads) == 20_001
-    assert time.process_time() - begun < 4  # comparing each name with all others takes twice as long alone
+    def load(count: int) -> None:
+        assert len(loaded(entries(count)).workloads) == count + 1
+
+    load(1)
+    # Ten times as many. Comparing each name with all others would take forty times as long, or more.
+    assert cpu_seconds(load, 20_000) < 25 * cpu_seconds(load, 2_000)
 
 
 def test_a_door_is_open_by_default_and_a_shut_one_is_named_in_the_words_of_its_docstring() -> None:

@@ -1,7 +1,6 @@
 """Optional programs: when they are fetched, and what is left when one cannot be had. Go and its proxy are real."""
 
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest.mock import MagicMock
 
@@ -19,6 +18,7 @@ from holdfast.runner.needs import Needs
 from holdfast.runner.subjects import Subject
 from holdfast.runner.tags import find
 from support.tests import pins
+from support.tests.patience import HUNG_S
 
 REFUSED = "github.com/tsenart/vegeta/v12"
 
@@ -43,8 +43,8 @@ def proxy(request, monkeypatch):
     class Page(BaseHTTPRequestHandler):
         def do_GET(self):
             asked.append(self.path)
-            if REFUSED not in self.path:
-                over.wait()
+            if REFUSED not in self.path and not over.wait(HUNG_S):
+                over.set()
             self.send_error(getattr(request, "param", 403))
 
         def log_message(self, *_):
@@ -67,11 +67,10 @@ def proxy(request, monkeypatch):
 @pytest.mark.parametrize(
     ("proxy", "why"), [(403, "403 Forbidden"), (404, "404 Not Found"), (502, "502 Bad Gateway")], indirect=["proxy"]
 )
-def test_a_refused_module_is_named_within_ten_seconds_and_asked_for_once(proxy, why, capsys):
-    _, asked = proxy
-    began = time.monotonic()
+def test_a_refused_module_is_named_while_the_others_still_hang_and_asked_for_once(proxy, why, capsys):
+    over, asked = proxy
     optional.add([optional.VEGETA], Steps())
-    assert time.monotonic() - began < 10
+    assert not over.is_set()
     assert f"the Go module proxy refuses {REFUSED}@v12.13.0 ({why})" in capsys.readouterr().err
     assert REFUSED in Needs(MagicMock(), MagicMock(), MagicMock()).lacking([find("needs.load_generator")])
     optional.add([optional.VEGETA], Steps())

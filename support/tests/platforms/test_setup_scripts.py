@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 
 from holdfast.clusters.systems import SETUPS
+from support.tests.patience import HUNG_S
 
 SCRIPT = SETUPS / "sentinel" / "manifests" / "redis.sh"
-LONGEST_S = 30.0  # seconds on a busy machine; less than one is usual
+ROUNDS = 3  # of asking and sleeping, after which a script counts as waiting
 OWN, OTHER, FIRST = "10.0.0.7", "10.0.0.8", "10.0.0.5"
 
 # `-h` names the file with an answer: the role of a server, the master and then the copies that a Sentinel knows.
@@ -31,15 +32,14 @@ esac
 PROGRAMS = {
     "redis-cli": REDIS_CLI,
     "getent": f'#!/bin/bash\n[[ $2 == redis-0.redis ]] && echo "{FIRST}      redis-0.redis.caches.svc.cluster.local"\n',
+    "sleep": '#!/bin/bash\necho >> "$ANSWERS/slept"\n',
     "redis-server": "#!/bin/bash\ncat\n",
     "redis-sentinel": '#!/bin/bash\ncat "$1"\n',
 }
 
 
-def start(
-    folder: Path, what: str, answers: dict[str, str], *, own: str = OWN, waits: bool = False
-) -> tuple[int | None, str]:
-    """Exit code and output; None for one that is expected to wait, and does."""
+def start(folder: Path, what: str, answers: dict[str, str], *, own: str = OWN) -> tuple[int | None, str]:
+    """Exit code and output; None for one that waits."""
     for place in ("bin", "answers", "data"):
         (folder / place).mkdir(exist_ok=True)
     for name, text in PROGRAMS.items():
@@ -58,8 +58,10 @@ def start(
     }
     with (folder / "output").open("w") as output:
         process = subprocess.Popen(["bash", SCRIPT, what], env=environment, stdout=output, start_new_session=True)
-    deadline = time.monotonic() + (1.0 if waits else LONGEST_S)
-    while process.poll() is None and time.monotonic() < deadline:
+    deadline, slept = time.monotonic() + HUNG_S, folder / "answers" / "slept"
+    slept.write_text("")
+    while process.poll() is None and len(slept.read_text()) < ROUNDS:
+        assert time.monotonic() < deadline
         time.sleep(0.02)  # seconds between two looks
     code = process.poll()
     if code is None:
@@ -93,7 +95,7 @@ def test_a_server_takes_the_role_that_it_is_given(tmp_path: Path, answers: dict[
 @pytest.mark.parametrize("what", ["server", "sentinel"])
 @pytest.mark.parametrize("answers", [{"redis-sentinel-0": OTHER}, {"redis-sentinel-0": OTHER, OTHER: "slave"}, {}])
 def test_who_knows_no_master_that_answers_waits(tmp_path: Path, what: str, answers: dict[str, str]) -> None:
-    assert start(tmp_path, what, answers, waits=True) == (None, "")
+    assert start(tmp_path, what, answers) == (None, "")
 
 
 def test_a_sentinel_knows_the_master_by_address_and_keeps_its_id(tmp_path: Path) -> None:

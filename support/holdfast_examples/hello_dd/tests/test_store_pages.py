@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import re
-import time
 
 import httpx
 import pytest
 from ref_testing import until
 
 pytest_plugins = ["real_store"]
-# Promises to customers, in seconds.
-PAGE_S = 2.0
-QUICK_S = 0.2  # with an open breaker
+PAGE_S = 2.0  # a promise to customers
 
 
 def state(store, dependency: str) -> float:
@@ -20,6 +17,11 @@ def state(store, dependency: str) -> float:
     figures = store.customer.get(f"{store.programs['gateway'].url}/metrics").text
     (found,) = re.findall(rf'^circuit_breaker_state{{dependency="{dependency}"}} (.+)$', figures, re.MULTILINE)
     return float(found)
+
+
+def failed_calls(store) -> list[str]:
+    """Why each of the gateway's attempts to call the price service has failed."""
+    return [one["reason"] for one in store.programs["gateway"].events("call_failed", dependency="pricing")]
 
 
 def test_a_page_has_stock_and_price_of_its_product(store):
@@ -94,10 +96,11 @@ def test_a_cut_line_is_tried_once_more(store):
 
 
 def test_nobody_waits_for_a_service_that_hangs(store):
+    before = len(failed_calls(store))
     with store.programs["pricing"].frozen():
-        began = time.monotonic()
         page = store.page("123")
-        assert time.monotonic() - began < PAGE_S
+    assert failed_calls(store)[before:] == ["timeout"], "it is waited for once"
+    assert float(store.programs["gateway"].settings["CALL_TIMEOUT_S"]) < PAGE_S
     assert page["pricing"]["error"]["code"] == "pricing_timeout"
     assert page["inventory"]["stockLevel"] == 50
 
@@ -108,9 +111,9 @@ def test_after_five_failures_a_service_is_left_alone_until_it_works_again(store)
     while store.page("123")["pricing"]["error"]["code"] != "pricing_unavailable":
         assert line.cut < before + 5
     assert line.cut == before + 5
-    began = time.monotonic()
+    failed = len(failed_calls(store))
     assert store.page("123")["inventory"]["status"] == "ok"
-    assert time.monotonic() - began < QUICK_S
+    assert failed_calls(store)[failed:] == ["breaker_open"], "no pause, and no second attempt"
     assert line.cut == before + 5
     assert state(store, "pricing") == 1
     assert state(store, "inventory") == 0
