@@ -58,6 +58,16 @@ def _cores(instances: float, request: float, agreed: Autoscaler) -> float:
     return instances * request * agreed.cpu_percent / 100  # percent
 
 
+def is_failing(traffic: Traffic, until: float) -> bool:
+    """Whether most of the latest steady requests have failed or are still waiting.
+
+    Failures cost little CPU, so `missing` would ask for more and more load.
+    """
+    made = traffic.run.attempts(traffic.leading)
+    latest = [one.ok for one in made if until - _JUST_NOW_S <= traffic.run.to_suite_time(one.start) <= until]
+    return 2 * sum(latest) < len(latest)
+
+
 def _seen(samples: Sequence[Sample], traffic: Traffic) -> tuple[float, float]:
     """Current cores of all pods (0 without metrics), and requests per second of the steady traffic."""
     until = samples[-1].at

@@ -9,7 +9,7 @@ from statistics import median
 
 from holdfast.autoscaler import growth_picture
 from holdfast.autoscaler.autoscaler import NO_METRICS, SLACK, must_have, needed, requested_cores
-from holdfast.autoscaler.load_calibration import asked_for, first_rate, missing
+from holdfast.autoscaler.load_calibration import asked_for, first_rate, is_failing, missing
 from holdfast.autoscaler.samples import Sample, Sampler, is_calm, longest_pause, rises_after_a_fall, troubles
 from holdfast.autoscaler.scaling import ScalingSettings, read_settings
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -123,12 +123,14 @@ def begin_peak(world: World, seconds: float) -> LoadPeak:
 
 
 def _rise(world: World, story: LoadPeak, seconds: float) -> None:
-    """Raises the load step by step, waiting for each step's metrics, until one more replica is due."""
+    """Raises the load step by step, waiting for each step's metrics, until one more replica is due or most fail."""
     latest = story.began + seconds - _PLATEAU_S - _SCALE_UP_S
     wait = _LAG_MARGIN_S + story.settings.metrics_lag
     agreed = story.system.profile.autoscaler
     while not asked_for(story.samples, agreed) and (told := SYSTEM_CLOCK.now() + wait) <= latest:
         _sample(world, story.sampler, partial(_is_told, story, told), wait + _LONGEST_PAUSE_S, "No pod metrics arrived")
+        if is_failing(story.traffic, story.samples[-1].at):
+            return
         rate = sum(load.plan.rate for load in story.loads)
         if more := missing(story.samples, story.traffic, rate, story.request, agreed):
             _add_load(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())

@@ -1,13 +1,15 @@
-"""What has tripped a stop condition, and the note by which all processes of a run know it."""
+"""What has tripped a stop condition or was overloaded, and the notes by which all processes of a run know it."""
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
 BECAUSE = "The run was stopped, because"
+_OVERLOADED = "run.overloaded-"
 STOPPED = f"Not judged: {BECAUSE}"  # how the message of a stopped scenario begins
 
 
@@ -42,4 +44,10 @@ class StopNote:
 
     def remove(self) -> None:
         """For a run that continues the results of a stopped one."""
-        self._file.unlink(missing_ok=True)
+        for file in (self._file, *self._file.parent.glob(f"{_OVERLOADED}*")):
+            file.unlink(missing_ok=True)
+
+
+def overload_note(results: Path, target: str) -> Path:
+    """The file that exists once the run's own traffic has overloaded this target."""
+    return results / f"{_OVERLOADED}{hashlib.sha256(target.encode()).hexdigest()[:16]}"

@@ -48,6 +48,8 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
     writer = store_of(system, noun).write()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
     writer.run.wait_confirmed(_SHOW_IT_WORKS, writer.leading, world.suite.limits.warm_up)
+    if traffic := world.find_traffic():
+        traffic.companions.append(writer.run)
     world.things.put(Dependency(noun, writer))
     world.incident = failures.lose_leader(world, noun, "killed")
 

@@ -65,6 +65,20 @@ class Attempt:
         return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by, sent=self.sent + by)
 
 
+@dataclass(frozen=True, slots=True)
+class Braked:
+    """Why the observer has ended a run before any fault: `failed` of the latest attempts of a probe failed or hung."""
+
+    at: float
+    probe: str
+    failed: int
+    of: int
+    error: str  # the most frequent one
+    well_at_first: bool  # whether its first attempts succeeded
+    ever_served: bool
+    recovered: bool = False  # whether single attempts succeeded afterwards; known when the run has ended
+
+
 class Journal:
     """The lines of one run, fed piece by piece."""
 
@@ -76,6 +90,8 @@ class Journal:
         self.marks: dict[str, float] = {}
         self.end_reason = ""  # empty while the run goes on
         self.steady_since = float("-inf")  # attempts that began earlier say nothing of a fault: they warmed up
+        self.braked: Braked | None = None
+        self.read_marks: set[str] = set()  # those among the lines: whatever had ended before them has been read
         self._last = 0.0
         self._attempts: dict[tuple[str, int], Attempt] = {}
 
@@ -91,6 +107,11 @@ class Journal:
             self.begin, self.rates = told["at"], told["rates"]
         elif event == "mark":
             self.marks[told["name"]] = told["at"]
+            self.read_marks.add(told["name"])
+        elif event == "braked":
+            self.braked = Braked(**told)
+        elif event == "tried" and self.braked:
+            self.braked = replace(self.braked, **told)
         elif event == "end":
             self.end_reason = told["reason"]
         elif event == "intent":
@@ -106,6 +127,11 @@ class Journal:
             self._last = max(self._last, told["end"])
             key = (told.pop("probe"), told.pop("seq"))
             self._attempts[key] = replace(self._attempts[key], **told)
+
+    @property
+    def count(self) -> int:
+        """How many attempts have been read; another thread may ask."""
+        return len(self._attempts)
 
     @property
     def ended(self) -> bool:

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, Protocol
 
-from hamcrest import equal_to, greater_than_or_equal_to
+from hamcrest import equal_to
 
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually, steadily
 from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.clock import ClockReading
 
 LOOK_S = 0.25  # seconds between two reads of a journal while something is waited for
+_FLUSH_S = 0.01  # seconds between two reads while a line is on its way to the file
 _MOST_PIECES = 200  # of 1 MB each: more lines than any run can write
 _READ_S = 3.0  # seconds for one piece: reading is repeated anyway, and a node that was cut off must not hold it up
 
@@ -79,13 +81,35 @@ class ProbeRun:
         """
         self._agent.call("POST", f"runs/{self.name}/pace", {"most": most, "dense": dense}, self._within)
 
+    def brake(self, *, armed: bool) -> None:
+        """While armed, the agent ends the run when most attempts fail or hang. A mark releases it. ObserverError."""
+        self._agent.call("POST", f"runs/{self.name}/brake", {"armed": armed}, self._within)
+
+    def read_past(self, mark: str) -> Journal:
+        """Reads no further than needed to know all that had ended before this mark. ObserverError, Unknown."""
+
+        def arrived(_: object) -> bool:
+            if mark not in self._journal.read_marks and not self._journal.ended:
+                self._read_piece()
+            return mark in self._journal.read_marks or self._journal.ended
+
+        reason, pause = "The observer's journal cannot be read", steadily(_FLUSH_S, self._suite_clock)
+        try:
+            eventually(arrived, equal_to(True), self._within, reason, pause=pause, clock=self._suite_clock)
+        except Broken as error:
+            raise Unknown(str(error)) from error
+        return self._journal
+
+    def _read_piece(self) -> bool:
+        piece = self._agent.lines(self.name, self._journal.bytes_read, min(self._within, _READ_S))
+        self._journal.feed(piece)
+        return bool(piece)
+
     def read(self) -> Journal:
         """Reads what has been written since the last time. Raises ObserverError."""
         for _ in range(_MOST_PIECES):
-            piece = self._agent.lines(self.name, self._journal.bytes_read, min(self._within, _READ_S))
-            if not piece:
+            if not self._read_piece():
                 break
-            self._journal.feed(piece)
         return self._journal
 
     def attempts(self, probe: str = "") -> list[Attempt]:
@@ -96,10 +120,15 @@ class ProbeRun:
         """How many attempts that began at `since` or later have been confirmed."""
         return sum(attempt.ok and attempt.start >= since for attempt in self.attempts(probe))
 
-    def wait_confirmed(self, count: int, probe: str, within: float, since: float = float("-inf")) -> int:
-        """Waits until so many attempts are confirmed; Unknown when they are not within `within` seconds."""
+    def wait_confirmed(
+        self, count: int, probe: str, within: float, since: float = float("-inf"), unless: Callable[[], bool] = bool
+    ) -> int:
+        """Waits until so many attempts are confirmed, or `unless` holds; Unknown after `within` seconds."""
         reason = f"{count} confirmed {probe} attempts are needed for a verdict"
-        return int(self._wait(lambda: self.confirmed(probe, since), greater_than_or_equal_to(count), within, reason))
+        enough: ComplaintMatcher[int] = without_complaints(
+            f"at least {count}", lambda seen: [] if seen >= count or unless() else [f"was {seen}"]
+        )
+        return int(self._wait(lambda: self.confirmed(probe, since), enough, within, reason))
 
     def wait_end(self, within: float) -> Journal:
         """Waits until the run is over and everything has been read; Unknown when it is not within `within` seconds."""

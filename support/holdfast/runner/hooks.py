@@ -68,6 +68,8 @@ def after_step(context: Any, step: Any) -> None:
     rerun.note_red_step(context.config, context.scenario, step)
     try:
         lifecycle.judge(context.suite, step)
+        if "world" in context:
+            lifecycle.judge_traffic(context.world, step)
     except Refusal:
         context.scenario.continue_after_failed_step = False
         raise

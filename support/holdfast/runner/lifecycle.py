@@ -48,6 +48,7 @@ from holdfast.scenario.fault_injection import Injector, fault_lasts, unexplained
 from holdfast.scenario.incident import keep_durations
 from holdfast.scenario.outages import outages_of
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
+from holdfast.scenario.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
 
 _NUMBERS = itertools.count(1)  # of the scenarios of this process
@@ -158,6 +159,16 @@ def judge(suite: Suite, step: Any) -> None:
     except Refusal:
         step.exception = step.error_message = None  # behave keeps the first error: it would count as a broken promise
         raise
+
+
+def judge_traffic(world: World, step: Any) -> None:
+    """Takes back what a step has found while holdfast's own traffic overloaded the target. Raises Refusal then."""
+    try:
+        guard_of(world).demand_going()
+    except TrafficFails as refusal:
+        if step.exception is None or (refusal.our_doing and not isinstance(step.exception, TrafficFails)):
+            step.exception = step.error_message = None
+            raise
 
 
 def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> None:

@@ -211,7 +211,10 @@ class Incident:
         attach_svg(
             "What customers got", self._picture(seen, limit + (since.after - self.fault if since else 0), verdict)
         )
-        replace(self._outage(seen, limit, since), after=after).attach()
+        if verdict.kind == "invalid":
+            self.traffic.invalid = True
+        else:
+            replace(self._outage(seen, limit, since), after=after).attach()
         why = [*(causes if since else self.explain(seen, limit)), *self._told(seen, since)]
         found = [*self._figures(seen, limit, verdict), *figures, *([] if since else self.figures(limit))]
         return Judged(verdict, why, found).attach("Figures of the incident")

@@ -16,10 +16,10 @@ _NOTICED_S = 0.5  # seconds: beside the longest outage, a shorter one shows only
 def outages_of(traffic: Traffic) -> list[Outage]:
     """Those of the probe that fared worst since the first mark: the longest, then the others in their order.
 
-    Empty when the traffic was not observed to its end, or nothing was done to the system.
+    Empty when the traffic was not observed to its end, its measurement is invalid, or nothing was done to the system.
     """
     journal = traffic.journal
-    if journal is None or journal.interrupted or not journal.marks:
+    if journal is None or journal.interrupted or traffic.invalid or not journal.marks:
         return []
     found = []
     for probe in dict.fromkeys((traffic.leading, *traffic.beside, *traffic.groups)):

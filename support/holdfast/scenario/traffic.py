@@ -20,6 +20,7 @@ from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
 from holdfast.observer.verdicts import NEEDED
 from holdfast.report.metrics import Answers
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 
@@ -35,6 +36,7 @@ NORMAL, _SINCE = "in normal operation", "while something was broken, changed or 
 
 IN_RELEASE = 3000  # requests, as most catalogues promise: a slower pace takes longer
 LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
+_FAILING_S = 5  # different seconds with a failure, after which a warm-up waits no longer for a row of successes
 _REACHED_S = 60.0  # seconds until the agent on a partitioned node can be reached again
 _STOP_S = 30.0  # seconds until attempts under way have ended: the longest deadline is 12 s
 
@@ -69,6 +71,10 @@ class Traffic:
     dense: bool = False  # whether it is cheap enough for that while a fault is in effect, too
     goes_on: bool = False  # whether it runs on after a verdict, for the promises that are judged later
     patience: float = 0.0  # seconds for which each answer is waited for, where that is known
+    target: str = "the system"  # what it loads, such as 'the website "blog"'
+    companions: list[ProbeRun] = field(default_factory=list)  # runs of other traffic that its verdict needs
+    faulted: bool = False  # whether a fault has begun under it, so that attempts may fail on purpose
+    invalid: bool = False  # whether its measurement says nothing, so that no downtime is published
     _allowed: tuple[float, bool] = (0.0, False)  # what the observer was last told
 
     # Hooks for a system's own traffic.
@@ -142,17 +148,36 @@ class Traffic:
     def warm_up(self, within: float) -> None:
         """Waits for as many confirmed attempts as a verdict needs before the fault, and until they come in a row.
 
-        Raises Unknown when there are too few of them. When they do not come in a row nothing is raised: the verdict
-        says that attempts had failed before the fault.
+        Raises Unknown when there are too few of them. When they keep failing it returns early and raises nothing:
+        `TrafficGuard` then refuses the fault, and a scenario without one judges the failures.
         """
         self.hurry()
         try:
-            self.run.wait_confirmed(self.needed, self.leading, within)
-            self._await_row(self._steady, within)
+            self.run.wait_confirmed(self.needed, self.leading, within, unless=self._keeps_failing)
+            self._await_row(lambda: max(self._steady(), self.needed * self._keeps_failing()), within)
         except Unknown as few:
             raise Unknown("; ".join([str(few), *self.rate_limit()])) from few
         finally:
             self.thin_out()
+
+    @property
+    def runs(self) -> list[ProbeRun]:
+        """All that must be well before a fault."""
+        return [self.run, *self.others, *self.companions]
+
+    def failures(self) -> list[Attempt]:
+        """The failed attempts of every probe since the warm-up, as far as they were read, on the main run's clock."""
+        found = self.run.journal.attempts()
+        for other in self.runs[1:]:
+            shift = other.to_suite_time(0.0) - self.run.to_suite_time(0.0)
+            found += [one.moved(shift) for one in other.journal.attempts()]
+        ended = (one for one in found if one.start >= self.run.journal.steady_since and one.outcome != "open")
+        return [one for one in ended if not self.noticed(one).ok]
+
+    def _keeps_failing(self) -> bool:
+        if any(run.journal.braked for run in self.runs):
+            return True
+        return not self.faulted and len({int(one.start) for one in self.failures()}) >= _FAILING_S
 
     def rate_limit(self) -> list[str]:
         """What a rate limit has done to the measurement, with the remedy; empty when there was no 429."""
@@ -186,7 +211,11 @@ class Traffic:
 
     def _steady(self) -> int:
         """Confirmed in a row before the fault; failures during the warm-up say nothing of the fault."""
-        rows = [newest_row(self.run.attempts(name)) for name in (self.leading, *self.beside)]
+        judged = [self.run.attempts(name) for name in (self.leading, *self.beside)]
+        for other in () if self.faulted else self.runs[1:]:
+            other.read()
+        failed = -inf if self.faulted else max((one.start for one in self.failures()), default=-inf)
+        rows = [newest_row(attempts, nextafter(failed, inf)) for attempts in judged]
         confirmed = min(row.confirmed for row in rows)
         if confirmed >= self.needed:
             self.run.journal.steady_since = max(row.since for row in rows)
@@ -292,6 +321,10 @@ class Writers(Traffic):
     dense: bool = True
     goes_on: bool = True
 
+    def __post_init__(self) -> None:
+        if self.members:
+            self.target = f'the store "{self.members.name}"'
+
     def warm_up(self, within: float) -> None:
         """Also raises Unknown when writes keep failing before the first fault, which could then not be judged."""
         Traffic.warm_up(self, within)
@@ -303,10 +336,14 @@ class Writers(Traffic):
 
 
 def begin(world: World, traffic: Traffic) -> None:
-    """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline."""
+    """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline.
+
+    Raises Refusal when traffic of this run has overloaded the same target before.
+    """
     world.traffic = traffic
     traffic.most = world.installation.pace(traffic.most) if traffic.most else 0.0
     world.clean_ups.add("stop the customers", lambda: _stop(traffic))
+    guard_of(world).watch(traffic)
 
 
 def _stop(traffic: Traffic) -> None:

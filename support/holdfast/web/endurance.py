@@ -11,6 +11,7 @@ from holdfast.report.attach import attach_table
 from holdfast.scenario import traffic
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.web.metrics import figures_of
 from holdfast.workloads.replacement import Taken
@@ -26,6 +27,7 @@ _RESOURCES = {
 }
 _START_TIME = "process_start_time_seconds"
 _SETTLED = 0.1  # share of the duration after which the pods count as warmed up
+_LOOK_S = 5.0  # between two checks that the traffic still runs
 _LONGEST_S = 780.0  # probes stop by themselves after 900 s, which includes their start and end
 
 MetricsByPod = Mapping[str, Mapping[str, float]]  # pod -> metric name -> value
@@ -51,15 +53,23 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     rates, begun = customers.run.journal.rates, SYSTEM_CLOCK.now()
     needed = int(seconds * sum(rates[name] for name in customers.groups or rates))
     world.things.put(Taken(customers.run.mark("watched"), needed))
-    wait_until(world, begun + _SETTLED * seconds, "The customers do not go on")
+    guard_of(world).arm()  # that mark is no fault's
+    _go_on(world, begun + _SETTLED * seconds)
     early = _read(system)
-    wait_until(world, begun + seconds, "The customers do not go on")
+    _go_on(world, begun + seconds)
     seen = Endurance(early, _read(system))
     rows = [
         (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _resources(seen)
     ]
     attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
     return seen
+
+
+def _go_on(world: World, until: float) -> None:
+    """Raises Refusal as soon as the observer has ended the traffic."""
+    while (now := SYSTEM_CLOCK.now()) < until:
+        guard_of(world).demand_going()
+        wait_until(world, min(until, now + _LOOK_S), "The customers do not go on")
 
 
 def _read(system: Installation) -> MetricsByPod:

@@ -22,7 +22,7 @@ class Run:
         self.given = attempts
         self.journal = Journal()
 
-    def wait_confirmed(self, count: int, probe: str, within: float) -> int:
+    def wait_confirmed(self, count: int, probe: str, within: float, **_: object) -> int:
         return count
 
     def attempts(self, probe: str) -> list[Attempt]:

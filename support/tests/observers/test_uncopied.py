@@ -65,7 +65,7 @@ def test_the_wait_for_a_replica_is_not_booked_on_the_client(tmp_path: Path, monk
 @pytest.mark.parametrize("last", ["ok", "uncopied", "fail"])
 def test_no_fault_begins_while_writes_keep_failing(last: Outcome) -> None:
     made = [*attempts(300), *attempts(5, last, 300)]
-    run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_: None)
+    run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_, **__: None)
     writers = Writers(run, "ledger", made[0].probe, most=0)
     with pytest.raises(Unknown, match="most_per_second") if last == "fail" else nullcontext():
         writers.warm_up(0.1)

@@ -194,6 +194,9 @@ def test_an_observed_outage_has_the_limit_of_its_sentence() -> None:
     attempts = [Attempt("looks", at, at, at, at + 0.1, "fail" if at == 2 else "ok") for at in range(5)]
     journal = MagicMock(interrupted=False, marks={"fault": 1.5}, steady_since=0, attempts=lambda _: attempts)
     traffic = MagicMock(journal=journal, beside=(), groups={}, noticed=lambda one: one, promised_gap=1.0)
+    traffic.invalid = True
+    assert outages_of(traffic) == []
+    traffic.invalid = False
     assert [one.promised for one in outages_of(traffic)] == [1.0]
     traffic.beside = ["sales"]
     assert [one.promised for one in outages_of(traffic)] == [None]

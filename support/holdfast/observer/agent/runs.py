@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from .brake import TICK_S, Brake
 from .journal import Journal, has_ended, read_lines
 from .pace import Pace
 from .probe_process import probe_or_subprocess
@@ -25,6 +26,9 @@ _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run cou
 _UNEVEN = 0.75  # of an even pause, by which an uneven one is longer or shorter at most
 _IDLE_S = 0.05  # seconds between two looks whether extra attempts are due
 _TOO_MANY = 429
+# After the brake, single attempts show whether the target recovers: so many good ones in a row, within so many seconds.
+_RECOVERED, _TRIED_S = 5, 8.0
+_AFTER_GOOD_S, _AFTER_BAD_S = 0.2, 1.0  # pauses between them
 _LAST_LINES_S = 1.0  # seconds for the last lines to reach the disk when the agent is told to end
 
 
@@ -49,11 +53,16 @@ class Run:
         self._pace = Pace(sum(probe.rate for probe in self._probes))
         self._numbers = {probe.name: itertools.count() for probe in self._probes}
         self._stop = asyncio.Event()
-        self._attempts: set[asyncio.Task[None]] = set()
+        self._brake = Brake({spec["name"]: _waits(spec) for spec in plan["probes"]})
+        self._armed = self._braked = False
+        self._attempts: set[asyncio.Task[bool]] = set()
 
     def mark(self, name: str) -> float:
-        """Writes a moment of interest into the journal; its time on the observer's clock."""
-        at = now()
+        """Writes a moment of interest into the journal; its time on the observer's clock.
+
+        It releases the brake: whatever fails from now on may be a fault's doing.
+        """
+        at, self._armed = now(), False
         if self.running:
             self._journal.write("mark", name=name, at=at)
         return at
@@ -61,6 +70,10 @@ class Run:
     def allow(self, most: float, *, dense: bool) -> None:
         """See Pace.allow."""
         self._pace.allow(most, now(), dense=dense)
+
+    def brake(self, *, armed: bool) -> None:
+        """While armed, the run ends by itself when most of its steady attempts fail or hang."""
+        self._armed = armed
 
     def stop(self) -> None:
         """No further attempts; those under way end by themselves."""
@@ -92,13 +105,34 @@ class Run:
         pacers = [self._steady(probe, begin + first) for probe, first in zip(self._probes, spacing, strict=True)]
         stopper = asyncio.get_running_loop().call_later(self._seconds, self._stop.set)
         try:
-            await asyncio.gather(*pacers, *map(self._extra, self._probes))
+            braked, *_ = await asyncio.gather(self._watch(), *pacers, *map(self._extra, self._probes))
             if self._attempts:
                 await asyncio.wait(self._attempts, timeout=max(probe.within for probe in self._probes) + _GRACE_S)
-            self._end("over")
+            if braked:
+                self._journal.write("tried", recovered=await self._recovers(braked))
+            self._end("its attempts failed before any fault" if braked else "over")
         finally:
             stopper.cancel()
             self._end("broken off")
+
+    async def _watch(self) -> Probe | None:
+        """Until the run is stopped; the probe for whose sake the brake has done that."""
+        while await self._goes_on_at(now() + TICK_S):
+            if (seen := self._brake.tick(now())) and self._armed and self.running:
+                self._braked = True
+                self._journal.write("braked", at=now(), **seen)
+                return next(probe for probe in self._probes if probe.name == seen["probe"])
+        return None
+
+    async def _recovers(self, probe: Probe) -> bool:
+        """Whether the target serves one attempt at a time, now that the traffic has ended."""
+        good, until = 0, now() + _TRIED_S
+        while good < _RECOVERED and (good or now() < until) and self.running and not self._stop.is_set():
+            await asyncio.sleep(_AFTER_GOOD_S if good else _AFTER_BAD_S)
+            begun = now()
+            served = await self._attempt(probe, next(self._numbers[probe.name]), begun, extra=False)
+            good = good + 1 if served and self._brake.is_in_time(probe.name, now() - begun) else 0
+        return good == _RECOVERED
 
     def _end(self, reason: str) -> None:
         if self.running:
@@ -120,11 +154,12 @@ class Run:
         They are uneven: with exactly three between any two steady requests, round robin over two pods would send every
         steady one to the same pod, and their error rate would be twice the true one, or zero.
         """
-        planned, last, under_way = now(), now(), set[asyncio.Task[None]]()
+        planned, last, under_way = now(), now(), set[asyncio.Task[bool]]()
         while await self._goes_on_at(planned):
             await asyncio.sleep(0)  # it may be overdue all the time, and must let the attempts run
             rate = probe.rate * self._pace.extra
-            if rate and self._pace.has_room(probe.name, probe.rate, len(under_way), planned - last):
+            quiet = 0.0 if self._armed else planned - last  # only an outage is worth more attempts that hang
+            if rate and self._pace.has_room(probe.name, probe.rate, len(under_way), quiet):
                 last = planned
                 under_way.add(task := self._begin(probe, planned, extra=True))
                 task.add_done_callback(under_way.discard)
@@ -132,38 +167,45 @@ class Run:
 
     async def _goes_on_at(self, moment: float) -> bool:
         """Waits for that moment; False when the run is stopped first."""
-        while (pause := moment - now()) > 0 and not self._stop.is_set():
+        while (pause := moment - now()) > 0 and not (self._stop.is_set() or self._braked):
             await asyncio.sleep(min(pause, _IDLE_S))
-        return not self._stop.is_set()
+        return not (self._stop.is_set() or self._braked)
 
-    def _begin(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[None]:
+    def _begin(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[bool]:
         task = asyncio.create_task(self._attempt(probe, next(self._numbers[probe.name]), planned, extra=extra))
         self._attempts.add(task)
         task.add_done_callback(self._attempts.discard)
         return task
 
-    async def _attempt(self, probe: Probe, seq: int, planned: float, *, extra: bool) -> None:
+    async def _attempt(self, probe: Probe, seq: int, planned: float, *, extra: bool) -> bool:
+        """Whether it was served."""
         which = {"probe": probe.name, "seq": seq}
         kind = {"extra": "dense" if self._pace.dense else "hurried"} if extra else {}
         self._journal.write("intent", **which, planned=planned, start=now(), **kind, **probe.intent(seq))
+        if not extra:
+            self._brake.begun(probe.name, seq, now())
         try:
             result = await (probe.extra if extra else probe.attempt)(seq)
         except Exception as error:  # a defect of ours must show in the verdict, not vanish in a task
             result = Result("info", f"defect of the observer: {type(error).__name__}: {error}")
         if not self.running:
-            return
+            return False
         if result.outcome == "unsent":
             self._journal.write("unsent", **which)
-            return
+            return False
         if self._yields and result.status == _TOO_MANY:
             self._pace.throttled(planned, now())
             self._journal.write("throttled", **which, rates=self._rates())
-            return
-        self._journal.write("outcome", **which, **{"end": now(), **result.line()})
-        if result.outcome in ("ok", "uncopied"):
+            self._brake.dropped(probe.name, seq)
+            return False
+        line, served = {"end": now(), **result.line()}, result.outcome in ("ok", "uncopied")
+        self._journal.write("outcome", **which, **line)
+        self._brake.ended(probe.name, seq, "" if served else str(line.get("error", "no answer")), now())
+        if served:
             self._pace.served((probe.name, extra), planned, now())
         else:
             self._pace.failed(planned, now())
+        return served
 
 
 class Runs:
@@ -256,6 +298,11 @@ def _check(probes: Sequence[Probe], seconds: float) -> None:
         raise ValueError(f"the probes need names of their own in small letters, digits and hyphens: {names}")
     if not 0 < seconds <= _LONGEST_RUN_S:
         raise ValueError(f"a run may last {_LONGEST_RUN_S:g} s, not {seconds:g} s")
+
+
+def _waits(spec: Mapping[str, Any]) -> float:
+    """Seconds for which the actions of a journey may ask again."""
+    return float(sum(step.get("wait_s", 0) for step in spec.get("steps", ())))
 
 
 def _pause(rate: float, spread: float) -> float:

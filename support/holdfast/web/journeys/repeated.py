@@ -132,12 +132,18 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
             WRITES,
             titles={WRITES: title},
             most=most,
+            target=target_of(system),
             customer=customer,
             probe=probe,
             records=readable,
         )
     )
     return begun[0]
+
+
+def target_of(system: Installation) -> str:
+    """Its first website, in words."""
+    return f'the website "{next(iter(system.profile.web))}"'
 
 
 def start_usual(

@@ -11,6 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario import incident
 from holdfast.scenario.fault_injection import after_a_loss, injector, warm_up
+from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.workloads.replacement import Deletion
 from holdfast_examples.bud_stack.binding.checks import await_moment, left, not_accepted, nothing_wrong, often
@@ -36,6 +37,7 @@ def await_rest(world: World) -> None:
     if world.find_traffic():
         warm_up(world)
     injector(world)
+    guard_of(world).let_fail()  # the faults below do not pass the injector
 
 
 def sit_out(world: World) -> None:
