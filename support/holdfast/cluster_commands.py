@@ -8,12 +8,13 @@ from typing import TYPE_CHECKING
 
 from holdfast import clusters
 from holdfast.base import locks
-from holdfast.base.errors import ExitCode
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example
 from holdfast.base.progress import Steps
 
 if TYPE_CHECKING:
     from holdfast.clusters.systems import System
+    from holdfast.kube import Cluster
 
 
 def _setups(options: argparse.Namespace) -> list[System]:
@@ -62,7 +63,7 @@ def load(options: argparse.Namespace) -> int:
     return ExitCode.OK
 
 
-def status(_: argparse.Namespace) -> int:
+def status(options: argparse.Namespace) -> int:
     from holdfast.clusters import choice, delivery, systems
     from holdfast.faults import intents
     from holdfast.kube import ApiError
@@ -72,16 +73,42 @@ def status(_: argparse.Namespace) -> int:
     print(f"{status.name}: {status.summary}")
     for node in status.nodes:
         print(f"  {node.name}  {'on' if node.powered else 'off'}  {node.detail}")
+    namespaces = [one.cluster.namespace for one in where.profiles.values()]
     if status.running and status.name in clusters.OWN:
         cluster = where.connect()
         for name, namespace in systems.delivered(cluster).items():
+            namespaces.append(namespace)
             asleep = delivery.is_asleep(cluster, namespace)
             wake = "; an `up` or `test` that names it wakes it" if asleep else ""
             print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
     with contextlib.suppress(ApiError):  # an account that may not read them has injected none
         for fault in intents.read_all(where.connect()) if status.running else ():
             print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
+    if status.running:
+        _tell_leftovers(where.connect(), list(dict.fromkeys(namespaces)), getattr(options, "forget", ""))
     return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
+
+
+def _tell_leftovers(cluster: Cluster, namespaces: list[str], forget: str) -> None:
+    """Raises Refusal when there is nothing to forget by that prefix."""
+    from holdfast.kube import ApiError
+    from holdfast.observer import leftovers
+
+    forgotten = 0
+    for namespace in namespaces:
+        try:
+            if forget:
+                forgotten += leftovers.forget(cluster, namespace, lambda one: forget in (one.prefix, leftovers.ALL))
+            lines = leftovers.notices(cluster, namespace)
+        except ApiError as error:
+            lines = [f"whether runs have left test data in the namespace {namespace} is not known: {error}"]
+        for line in lines:
+            print(f"  {line}")
+    if forgotten:
+        print(f"  no longer named: the test data of {forgotten} record{'s' * (forgotten > 1)}")
+    elif forget not in ("", leftovers.ALL):
+        sentence = f"No run that has ended has left test data with the prefix {forget} in {', '.join(namespaces)}."
+        raise Refusal(sentence, "Use the profile of that run, and a prefix that is named above.", ExitCode.USAGE)
 
 
 def doctor(_: argparse.Namespace) -> int:

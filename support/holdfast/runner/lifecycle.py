@@ -25,10 +25,12 @@ from holdfast.clusters.choice import Choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults.stop import StopWatch
 from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.observer import leftovers, presence
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
 from holdfast.profiles.subject import about
 from holdfast.report.attach import attach_all, attach_text
+from holdfast.report.caveats import attach_caveat
 from holdfast.report.chat import warning
 from holdfast.report.diagnostics import collect
 from holdfast.report.folders import results_dir
@@ -89,19 +91,35 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     limits = Limits().scaled(settings.patience)
     cluster = where.connect(limits.connect)
     source = source_of_pods(profiles.values(), where.platform, cluster)
-    observer = Lazy(lambda: install_observer(cluster, source, limits, settings.run))
-    suites, tags = {}, _tags_by_profile(features, profiles, config)
+    suites: dict[str, Suite] = {}
+    tags = _tags_by_profile(features, profiles, config)
+    observer = Lazy(
+        lambda: install_observer(cluster, source, limits, settings.run, [one.profile for one in suites.values()])
+    )
     for name, chosen in tags.items():
         profile = _usable(profiles[name], cluster, where.platform, chosen).model_copy(update={"observer": source})
         watch = stop_watch(cluster, profile, [profiles[one] for one in tags], observer)
         faults = _faults(cluster, profile, limits, settings, where.platform, watch)
-        suites[name] = Suite(settings, profile, cluster, where.platform, limits, observer, faults, stop=watch)
+        left = _left_by_others(cluster, profile, settings.run)
+        suites[name] = Suite(
+            settings, profile, cluster, where.platform, limits, observer, faults, stop=watch, left=left
+        )
     provision.catch_up([one for chosen in tags.values() for one in chosen], list(tags), cluster, where.platform)
     config.reporters.append(NothingRunGuard(config))
     write_environment(results_dir(), describe(suites, where))
     titles = ", ".join(suite.profile.title for suite in suites.values())
     sys.stdout.write(f"Run {settings.run}: {titles} in {cluster.context}. Limits: {'; '.join(limits.lines())}\n")
+    for line in dict.fromkeys(line for suite in suites.values() for line in suite.left):
+        sys.stdout.write(f"Mind: {line}\n")
+    presence.begin(cluster, settings.run, {suite.profile.cluster.namespace for suite in suites.values()})
     return suites
+
+
+def _left_by_others(cluster: Cluster, profile: Profile, run: str) -> list[str]:
+    try:
+        return leftovers.notices(cluster, profile.cluster.namespace, run)
+    except ApiError as error:
+        return [f"Whether earlier runs have left test data is not known: {error}"]
 
 
 def suite_of(suites: Mapping[str, Suite], subject: Subject) -> Suite:
@@ -203,6 +221,8 @@ def _finish(world: World, *, failed: bool) -> None:
     keep = world.suite.settings.keep
     done = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
     _tell_outages(world)
+    for notice in world.suite.left:
+        attach_caveat(notice)
     changes = world.suite.cluster.mutations[world.changes_before :]
     if changes:
         attach_text("What the suite changed in the cluster", "\n".join(changes))
@@ -233,6 +253,7 @@ def stop(suites: Mapping[str, Suite]) -> None:
     for suite in suites.values():
         if suite.faults.made:
             suite.faults.made.release()
+    presence.end()
 
 
 def describe(suites: Mapping[str, Suite], where: Choice) -> dict[str, str]:

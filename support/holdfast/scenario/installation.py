@@ -22,6 +22,7 @@ from holdfast.profiles.subject import about
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.entrances import ingresses_by_node as ingresses_by_node
 from holdfast.scenario.entrances import is_ingress_pod as is_ingress_pod
+from holdfast.scenario.left_data import LeftData
 from holdfast.scenario.refusals import OF_THE_PLATFORM, Reason
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.suite import Component
@@ -94,6 +95,7 @@ class Installation:
         self.namespace, self.subject = suite.profile.cluster.namespace, world.subject
         self._suite, self._observer = suite, suite.observer
         self.clean_up: CleanUp = world.register
+        self.left_data = LeftData(world)
         self.stores_meant: dict[str, str] = {}  # noun -> the store that a step has called so
         self._opened: list[IngressClient] = []
         # Registered first, so that it runs last: other clean-ups may still need the client.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Generic, Protocol, TypeVar
 
@@ -110,6 +110,7 @@ class Suite:
     # Entry of the profile, or "" -> how it was set up when the first scenario about it began.
     set_up: dict[str, str] = field(default_factory=dict)
     stop: StopWatch = field(default_factory=StopWatch)
+    left: Sequence[str] = ()  # notices of the test data that earlier runs have left
 
     def check_lease(self) -> None:
         """Raises Refusal once the Lease is lost or a stop condition has tripped: later observations prove nothing."""

@@ -16,6 +16,7 @@ from holdfast.scenario.installation import InClusterClient
 from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
 from holdfast.web.ingress import unasked_paths, unserved_host
 from holdfast.web.journeys import repeated
+from holdfast.web.journeys.customer import target_of
 from holdfast.web.observer_blocked import refuse_if_blocked
 
 if TYPE_CHECKING:  # avoids an import cycle
@@ -117,7 +118,7 @@ def _look(system: GenericSystem, rate: float, sending_s: float = 0.0, patience: 
     run = system.observer.start(ProbePlan([page, *others.values()], LONGEST_S, yields=True))
     made = Visitors(run, "", LOOKS, beside=[one.name for one in others.values()], system=system, dense=True)
     made.titles, made.most, made.needed_in_effect = {LOOKS: "looks at pages"}, _MOST_LOOKS, _IN_EFFECT
-    made.target = repeated.target_of(system)
+    made.target = target_of(system)
     if others:
         made.groups = {LOOKS: system.profile.site.page, **{one.name: part for part, one in others.items()}}
         made.titles = {**made.titles, **{one.name: f"requests to the {part}" for part, one in others.items()}}

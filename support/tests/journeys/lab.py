@@ -27,6 +27,7 @@ from holdfast.web import read_back, visitors
 from holdfast.web.generic_system import GenericSystem
 from holdfast.web.journeys import doing, records, repeated
 from support.tests.controls.control import fake
+from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.journeys.shop import PASSWORDS, Shop, opened
 
@@ -82,7 +83,10 @@ class Cluster:
     """One node with the agent at this port, and the Secrets."""
 
     def __init__(self, port: int) -> None:
-        self._port = port
+        self._port, self.own = port, ConfigMaps()
+
+    def unrecorded(self) -> ConfigMaps:
+        return self.own
 
     def list(self, kind: str, *_: Any, **__: Any) -> Any:
         ready = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}

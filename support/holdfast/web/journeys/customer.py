@@ -134,6 +134,11 @@ def _read(told: Mapping[str, Any], steps: Sequence[Step]) -> Done:
     return done
 
 
+def target_of(system: Installation) -> str:
+    """Its first website, in words."""
+    return f'the website "{next(iter(system.profile.web))}"'
+
+
 def request_of(step: Step) -> str:
     """As the profile has it, so without the values."""
     return f"the form of {step['target']}" if step["verb"] == "submit" else f"{step['method']} {step['target']}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Any, Self
@@ -13,9 +13,10 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import Done
+from holdfast.observer.leftovers import Leftover, Share
 from holdfast.report.caveats import attach_caveat
 from holdfast.web.journeys import script
-from holdfast.web.journeys.customer import Customer, Session, wrong_answer
+from holdfast.web.journeys.customer import Customer, Session, target_of, wrong_answer
 from holdfast.web.journeys.script import Script, Step, Write
 
 SHOWN_S = 10.0  # until an acknowledged write must be visible, unless its reading action waits longer
@@ -23,6 +24,13 @@ _AT_ONCE = 8  # concurrent requests: reading back must not be a load test
 _REMOVED_AT_ONCE = 4
 _GONE = (404, 410)
 _NO_NUMBER = 1_999_999_999  # fits an integer column, and is hardly ever used
+
+
+def leftover_of(customer: Customer, write: Write) -> Leftover:
+    """What stays of this write when its clean-up does not run, or fails."""
+    undone = f'Remove them as the action "{write.undo[-1]["sentence"]}" does.' if write.undo else ""
+    remedy = undone or "Remove them in the application; with `undone_by` in the profile, later runs leave none."
+    return Leftover(target_of(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,14 +102,16 @@ class Records:
             else:
                 yield int(one.step < 0), True
 
-    def remove(self, writes: Sequence[Mapping[str, Any]]) -> None:
+    def remove(self, writes: Sequence[Mapping[str, Any]], share: Share | None = None) -> None:
         """Raises Unknown when one stays. An action that needs nothing of the single record is done once.
 
         What was not confirmed is removed only by a name of its own: any other may be that of somebody's record.
+        `share` is told how many stay.
         """
         needs, alike = sorted(script.used(self.write.undo)), dict[str, list[Mapping[str, Any]]]()
         by_own_name = not {"id", "prefix", *self._kept}.isdisjoint(needs)
-        for one in writes if {"id", "prefix"} & set(needs) else self._named(writes, needs):
+        named, unnamed = (writes, 0) if {"id", "prefix"} & set(needs) else self._named(writes, needs)
+        for one in named:
             if one["outcome"] == "ok" or (one["outcome"] == "info" and by_own_name):
                 values, cookies = one["session"]["values"], None if "prefix" in needs else one["session"].get("cookies")
                 alike.setdefault(repr([cookies, *map(values.get, needs)]), []).append(one)
@@ -114,12 +124,14 @@ class Records:
                     there = iter([times for times, _ in self.found([one["session"] for g, _ in failed for one in g])])
                     failed = [(group, end) for group, end in failed if sum(islice(there, len(group)))]
             left = [group for group, _ in failed]
+        if share:
+            share.stays(unnamed + sum(map(len, left)))
         if failed:
             told = f"their names begin with {self.customer.shared.prefix}\n{_why(failed[0][1], self.write.undo)}"
             raise Unknown(f"{sum(map(len, left))} written records could not be deleted; {told}")
 
-    def _named(self, writes: Sequence[Mapping[str, Any]], needs: Sequence[str]) -> list[Mapping[str, Any]]:
-        """A write whose answer was lost gets what the reading action keeps of it. Tells of those that may stay."""
+    def _named(self, writes: Sequence[Mapping[str, Any]], needs: Sequence[str]) -> tuple[list[Mapping[str, Any]], int]:
+        """A write whose answer was lost gets what the reading action keeps of it. Also how many others may stay."""
         found, lost = (
             [one for one in writes if one["outcome"] != "info"],
             [one for one in writes if one["outcome"] == "info"],
@@ -138,7 +150,7 @@ class Records:
             attach_caveat(
                 f'Up to {staying} records of "{self.write.sentence}" were left, as their answers were lost; {names}.'
             )
-        return found
+        return found, staying
 
     def _stays(self, writes: Sequence[Mapping[str, Any]], end: Done) -> bool:
         if end.step < 0:
@@ -176,6 +188,11 @@ class Records:
         told["sign_in"] = [{**step, "id": ""} for step in self.made_by.sign_in] or told["sign_in"]
         told["secrets"] |= self.customer.told(told["sign_in"])["secrets"]
         return self.customer.for_each(told, sessions, at_once or _AT_ONCE, look=not at_once)
+
+
+def stored(writes: Iterable[Mapping[str, Any]]) -> int:
+    """How many of these may be stored."""
+    return sum(one["outcome"] != "fail" for one in writes)
 
 
 def _why(end: Done, steps: Sequence[Step]) -> str:

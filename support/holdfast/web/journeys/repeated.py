@@ -9,7 +9,7 @@ from functools import partial
 from itertools import takewhile
 from typing import Any
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.observer.agent.journeys import SEQ
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.ledger import StoredRow
@@ -19,9 +19,9 @@ from holdfast.profiles.website import Journey
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
 from holdfast.web.journeys import script
-from holdfast.web.journeys.customer import Customer, Session, wrong_answer
+from holdfast.web.journeys.customer import Customer, Session, target_of, wrong_answer
 from holdfast.web.journeys.once import perform
-from holdfast.web.journeys.records import SHOWN_S, Records
+from holdfast.web.journeys.records import SHOWN_S, Records, leftover_of, stored
 from holdfast.web.journeys.script import Script
 
 WRITES = "writes"  # the name of the probe
@@ -31,6 +31,7 @@ _ENTRANCE_RATE = 5.0  # journeys per second at each ingress address
 _WHO = [("customer", "customer")]
 _TRIED = "tried1"  # in the place of an attempt's number
 _TRAVEL_S, _LONGEST_S = 2.0, 25.0  # of one attempt: beside its timeouts; and at most, as the traffic ends within 30 s
+_ORPHANED_S = 45.0  # for which traffic outlives a killed run, once the janitor watches that run
 _STORED = "stored"  # in the place of a checksum: the reading action's expectations say whether a record is right
 
 
@@ -46,6 +47,15 @@ class Journeys(Traffic):
     def shown_s(self) -> float:
         """Seconds until everything that was confirmed must be visible."""
         return max([SHOWN_S, *(one.shown_s for one in self.records.values())])
+
+    def estimate(self, since: float) -> tuple[int, int]:
+        """How many attempts were made since then, and how many there will be if the run is killed now."""
+        assert self.probe is not None
+        made, seconds = sum(run.journal.count for run in (self.run, *self.others)), SYSTEM_CLOCK.now() - since
+        if self.journal:
+            return made + 1, made + 1  # with the trial
+        made = max(made, int(self.probe.rate * seconds)) + 1  # the journal is not read all the time
+        return made, made + int(self.probe.rate * (_ORPHANED_S if self.faulted else max(0.0, LONGEST_S - seconds)))
 
     def writes(self, number: int) -> list[tuple[Attempt, dict[str, Any]]]:
         """Each attempt that has sent this write, as the ledger knows it, and what the agent has noted of it."""
@@ -93,13 +103,21 @@ class Journeys(Traffic):
 
 def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
     """Tries the journey once, then starts it. Raises Unknown when it fails, or a write of it cannot be read back."""
-    system, trials = customer.system, [tried := customer.perform(made.steps, _TRIED)]
+    system = customer.system
+    shares = [system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
+    trials = [tried := customer.perform(made.steps, _TRIED)]
     records = {number: Records(customer, made, write) for number, write in enumerate(made.writes)}
     begun: list[Journeys] = []
 
-    def remove(number: int) -> None:
+    def sent(number: int) -> list[Mapping[str, Any]]:
         writes = [write for one in begun for _, write in one.writes(number)]
-        records[number].remove([*filter(None, (one.writes.get(str(number)) for one in trials)), *writes])
+        return [*filter(None, (one.writes.get(str(number)) for one in trials)), *writes]
+
+    def count(number: int) -> None:
+        shares[number].stays(stored(sent(number)))
+
+    def remove(number: int) -> None:
+        records[number].remove(sent(number), shares[number])
 
     def before(number: int) -> Session | None:
         """An attempt up to this write, if an earlier one has its {id}: that one must not be taken for it."""
@@ -114,6 +132,8 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
 
     for number in (number for number, one in records.items() if one.write.undo):
         system.clean_up(f'remove what "{made.writes[number].sentence}" has written', partial(remove, number))
+    for number, write in enumerate(made.writes):  # before the removal, which may be left out or fail
+        system.clean_up(f'count what "{write.sentence}" has written', partial(count, number))
     if tried.step >= 0:
         raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(tried, made.steps)}")
     readable = {
@@ -123,6 +143,9 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
     }
     records |= readable
     probe = JourneyProbe(WRITES, rate, _within(made.steps), customer.told(made.steps))
+    for share in shares:
+        share.count = lambda: (1, 1 + int(rate * LONGEST_S))
+    system.left_data.record()
     run = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True))
     most = _MOST_REQUESTS / script.requests(made.steps)
     begun.append(
@@ -138,12 +161,9 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
             records=readable,
         )
     )
+    for share in shares:
+        share.count = partial(begun[0].estimate, SYSTEM_CLOCK.now())
     return begun[0]
-
-
-def target_of(system: Installation) -> str:
-    """Its first website, in words."""
-    return f'the website "{next(iter(system.profile.web))}"'
 
 
 def start_usual(

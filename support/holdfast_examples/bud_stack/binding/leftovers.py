@@ -14,6 +14,7 @@ from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import BudStack
 from holdfast_examples.bud_stack.binding.work.forms import CANCELLING
 
+WHAT = "accounts, projects, clusters and models"
 _AT_ONCE = 8  # requests at the same time where nobody waits for them
 _REMOVED_S = 45.0  # seconds: half as long again as a removal is promised to take
 _MINE = "strpos(lower({}), %s) > 0"
@@ -83,6 +84,8 @@ def _remove_abandoned(system: BudStack) -> None:
         system.world.eventually(look, nothing_wrong("nothing left"), _REMOVED_S, reason)
     except Broken as broken:  # it says nothing of this scenario
         attach_text("Left by an earlier run", str(broken))
+    else:
+        system.left_data.swept(WHAT, LIFE_S)
 
 
 def _end_work(system: BudStack) -> None:

@@ -14,6 +14,7 @@ from holdfast.clients import jwt
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import Account, Row, SqlClient
+from holdfast.observer.leftovers import Leftover
 from holdfast.profiles import model
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import REDACTOR
@@ -109,8 +110,14 @@ class BudStack(OnPostgresAndRedis):
         """With which every name begins that the scenario gives; whatever has it is removed afterwards."""
         from holdfast_examples.bud_stack.binding import leftovers  # which knows everything that can be made here
 
-        self.clean_up("remove what the scenario has made on the platform", lambda: leftovers.remove(self))
-        return f"hf-{self.run}-{secrets.token_hex(3)}"  # six digits: no two scenarios of a run share it
+        mark = f"hf-{self.run}-{secrets.token_hex(3)}"  # six digits: no two scenarios of a run share it
+        remedy = "Delete them as an operator; a later run that may read the tables does once they are ten minutes old."
+        left, name = (
+            Leftover("the platform", leftovers.WHAT, mark, remedy),
+            "remove what the scenario has made on the platform",
+        )
+        self.left_data.removed_by(name, lambda: leftovers.remove(self), left)
+        return mark
 
     def unique(self) -> str:
         """A name that nothing else has."""

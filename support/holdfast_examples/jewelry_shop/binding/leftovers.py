@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Set
+from collections.abc import Callable, Set
 from datetime import datetime, timedelta
 
 from holdfast.base.waiting import Broken, Unknown
@@ -22,11 +22,17 @@ _OLD = timedelta(days=1)  # as agreed; no run lasts that long
 _NAME = re.compile(r"e2e-(?P<run>.+)-[a-z]+\d*w\d*n\d+-[a-z]{4}")  # see Naming and lifecycle.begin
 
 
-def remove(cluster: Cluster, session: Session, rows: OwnTable, run: str) -> None:
+def remove(
+    cluster: Cluster,
+    session: Session,
+    rows: OwnTable,
+    run: str,
+    swept: Callable[[float, Set[str]], None] = lambda *_: None,
+) -> None:
     """Removes what dead runs left behind, as the platform administrator.
 
     What cannot be removed now is no fault of the scenario that is about to begin: it is told, and the next run tries
-    again.
+    again. `swept` is told of which age, and of which runs, none is left.
     """
     dead, now = dead_runs(cluster, run), cluster.now()
     try:
@@ -36,6 +42,7 @@ def remove(cluster: Cluster, session: Session, rows: OwnTable, run: str) -> None
     except (Unknown, QuestionFailed, ObserverError, Broken, ApiError) as error:
         attach_text("Left-overs of dead runs could not be removed", str(error))
         return
+    swept(_OLD.total_seconds(), dead)
     told += [f"{number} rows of probes"] if number else []
     if told:
         attach_text("Left-overs of dead runs, removed", "\n".join(told))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any, TypeVar
 
 from holdfast.base.errors import Skipped
@@ -13,6 +13,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
+from holdfast.observer.leftovers import Leftover
 from holdfast.profiles.model import Account as Kept
 from holdfast.scenario.installation import Clients, Installation, Versions
 from holdfast.scenario.traffic import Traffic
@@ -188,7 +189,7 @@ class JewelryShop(OnPostgresAndRedis):
     @cached_property
     def shops(self) -> Shops:
         """Shops of this scenario's own."""
-        shops = Shops(self.way, self.administrator, self._naming, self.clean_up)
+        shops = Shops(self.way, self.administrator, self._naming, self._remove_later)
         shops.before_removal = self._check_books
         shops.signed_in = self._remove_left_overs
         return shops
@@ -283,9 +284,14 @@ class JewelryShop(OnPostgresAndRedis):
     def _check_books(self, shop: OpenShop) -> None:
         expect(self.books(shop), adds_up(), f'Stock and money of "{shop.company_name}" do not add up (JS-354)')
 
+    def _remove_later(self, name: str, remove: Callable[[], None]) -> None:
+        remedy = "Delete them as the platform administrator; a later run does once they are a day old, or sooner."
+        self.left_data.removed_by(name, remove, Leftover("the shop", "shops", f"e2e-{self.run}-", remedy))
+
     def _remove_left_overs(self, administrator: Session) -> None:
         if self._once.first("remove left-overs"):
-            leftovers.remove(self.cluster, administrator, self.database.own_table, self.run)
+            swept = partial(self.left_data.swept, "shops")
+            leftovers.remove(self.cluster, administrator, self.database.own_table, self.run, swept)
 
 
 def workers_in(check: Mapping[str, Any]) -> list[str]:

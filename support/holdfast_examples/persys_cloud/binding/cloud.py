@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Answer
 from holdfast.kube.clock import refined
+from holdfast.observer.leftovers import Leftover
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.refusals import Reason
 from holdfast.scenario.traffic import Traffic
@@ -127,7 +128,10 @@ class PersysCloud(Installation):
             for name, record in self.records.read(WORKLOADS + OURS).items():
                 if self.now() - moment_of(record["createdAt"]) > _FORGOTTEN_S:
                     self.ask(self.schedulers.to("DELETE", f"/workloads/{name}"))
-        self.clean_up("remove what customers have ordered", lambda: self._remove(prefix))
+            self.left_data.swept("workloads", _FORGOTTEN_S)
+        remedy = "They keep running until a later run that orders one finds them an hour old, or you delete them."
+        left = Leftover("the cloud", "workloads", prefix, remedy)
+        self.left_data.removed_by("remove what customers have ordered", lambda: self._remove(prefix), left)
         return prefix
 
     def new_id(self) -> str:

@@ -11,6 +11,7 @@ from holdfast.clients.sql import Row
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.ledger import StoredRow, row_of_table
+from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
@@ -31,6 +32,9 @@ from holdfast_examples.svetu.binding.api import (
 if TYPE_CHECKING:  # the marketplace knows its customers
     from holdfast_examples.svetu.binding.market import Person, Svetu
 
+LISTINGS_LEFT = Leftover(
+    "the marketplace", "listings", TITLE, "Delete them; with a copier, a later run does once they are 15 minutes old."
+)
 _NEW, _LEADING, _BESIDE = "publications", "invited-open", "ordinary-open"
 _NEW_RATE = 5.0  # publications a second, beside the other requests
 # Before and after a fault: pages of four seconds, and somewhat fewer publications than come meanwhile.
@@ -99,6 +103,7 @@ def come(system: Svetu, doing: str) -> Customers:
     call = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, seller.number, "{note}"))
     new = ([base + call.path], _headers(system, seller), call.body, {"id": "id"}, ledger)
     probes.append(WriteProbe(_NEW, _NEW_RATE, *new, wrote={"title": title}, refused=_REFUSED))
+    share = system.left_data.expect(LISTINGS_LEFT, counted=False)
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
     customers = Customers(
         run,
@@ -112,7 +117,7 @@ def come(system: Svetu, doing: str) -> Customers:
         system=system,
     )
     customers.strict = doing == _STRICT
-    system.clean_up("remove what the seller has published", lambda: _remove(customers, seller))
+    system.clean_up("remove what the seller has published", lambda: _remove(customers, seller, share))
     return customers
 
 
@@ -120,11 +125,12 @@ def _headers(system: Svetu, who: Person) -> Mapping[str, str]:
     return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(who)}"}
 
 
-def _remove(customers: Customers, seller: Person) -> None:
+def _remove(customers: Customers, seller: Person, share: Share) -> None:
     """What was confirmed and may not be copied yet, and what is stored although nobody was told."""
     stored = customers.rows()
     numbers = {int(row["id"]) for row in stored} | {int(one.facts["id"]) for one in customers.attempts(_NEW) if one.ok}
     customers.system.remove([(seller, Listing(one, "", PRICE, seller.number)) for one in numbers])
+    share.stays(0)
 
 
 def since_fault(incident: Incident) -> Sequence[Attempt]:

@@ -116,7 +116,9 @@ class Svetu(Installation):
     def keep(self, who: Person, listing: Listing) -> None:
         """Somebody's latest listing as it must be now; it is removed after the scenario."""
         if not self.made:
-            self.clean_up("remove what customers have published", self._remove_made)
+            self.left_data.removed_by(
+                "remove what customers have published", self._remove_made, customers.LISTINGS_LEFT
+            )
         self.published[who] = self.made[listing.id] = listing
         self._sellers[listing.id] = who
 
@@ -125,6 +127,8 @@ class Svetu(Installation):
         self.remove([(self._sellers[one.id], one) for one in self.made.values() if not one.removed])
         left = self.stored(MONOLITH, _LEFT, f"{TITLE} %", DESCRIPTION, LONGEST_S) if self.own.copier else []
         self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in left])
+        if self.own.copier:
+            self.left_data.swept(customers.LISTINGS_LEFT.what, LONGEST_S)
 
     def publish(self, who: Person, one: Listing) -> Listing:
         """The same listing with its number. Raises Broken when it is not confirmed."""

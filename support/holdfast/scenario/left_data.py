@@ -1,0 +1,70 @@
+"""What a scenario notes of its test data, so that it is named if it stays."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Collection
+from dataclasses import asdict, dataclass, field
+
+from holdfast.kube import ApiError, NotFound
+from holdfast.observer import leftovers
+from holdfast.observer.leftovers import Leftover, Note, Share
+from holdfast.report.caveats import attach_caveat
+from holdfast.report.redaction import redact
+from holdfast.scenario.world import World
+
+
+@dataclass(slots=True)
+class LeftData:
+    """The notes of one scenario."""
+
+    world: World
+    _notes: dict[Leftover, Note] = field(default_factory=dict)
+
+    def expect(self, leftover: Leftover, *, counted: bool = True) -> Share:
+        """Records one more in the cluster. Call it before the write, and before its removal is registered."""
+        suite, share = self.world.suite, Share(lambda: (1, 1))
+        if leftover not in self._notes:
+            told = Leftover(**{name: redact(text) for name, text in asdict(leftover).items()})
+            note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, told, counted=counted)
+            self._notes[leftover] = note
+            self.world.clean_ups.add(f"note which {told.what} stay", lambda: _try(note.close, leftover))
+        self._notes[leftover].shares.append(share)
+        self.record()
+        return share
+
+    def record(self) -> None:
+        """Writes the counts that have changed now, not within the next seconds."""
+        for leftover, note in self._notes.items():
+            _try(note.write, leftover)
+
+    def removed_by(self, name: str, remove: Callable[[], None], leftover: Leftover) -> None:
+        """Registers the clean-up of data that is not counted, and records that data until it has succeeded."""
+        share = self.expect(leftover, counted=False)
+
+        def clean_up() -> None:
+            remove()
+            share.stays(0)
+
+        self.world.register(name, clean_up)
+
+    def swept(self, what: str, older_s: float, runs: Collection[str] = ()) -> None:
+        """Ends the notices of data that has just been removed: of that age, or of these runs."""
+        suite = self.world.suite
+        before = suite.cluster.now().timestamp() - older_s
+        with contextlib.suppress(ApiError):  # the notice stays, and says how to end it
+            leftovers.forget(
+                suite.cluster,
+                suite.profile.cluster.namespace,
+                lambda one: one.what == what and (one.at < before or one.run in runs),
+                suite.run,
+            )
+
+
+def _try(write: Callable[[], None], leftover: Leftover) -> None:
+    try:
+        write()
+    except NotFound:  # holdfast has no namespace here yet; the note is written as soon as it has
+        pass
+    except ApiError as error:
+        attach_caveat(f"The cluster's record of test data with the prefix {leftover.prefix} was not written: {error}")
