@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.errors import Refusal
+from holdfast.checks import maintenance
 from holdfast.runner import lifecycle, needs, rerun, shared_faults, stopping
 from holdfast.runner.fault_plan import sentences
 from holdfast.runner.subjects import subject_of
@@ -52,6 +53,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
         scenario.skip(reason)
     else:
         context.world = lifecycle.begin(context.suite, tags, subject.entry)
+        maintenance.observe_from_elsewhere(context.world, (step.name for step in scenario.all_steps))
 
 
 def before_step(context: Any, step: Any) -> None:
@@ -67,7 +69,7 @@ def after_step(context: Any, step: Any) -> None:
     needs.skip_if_told(context.scenario, step)
     rerun.note_red_step(context.config, context.scenario, step)
     try:
-        lifecycle.judge(context.suite, step)
+        lifecycle.judge(context.suite, step, context.world if "world" in context else None)
         if "world" in context:
             lifecycle.judge_traffic(context.world, step)
     except Refusal:

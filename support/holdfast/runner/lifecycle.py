@@ -19,6 +19,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import Settings, settings_from
 from holdfast.base.waiting import Unknown
 from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
+from holdfast.checks.maintenance import demand_node
 from holdfast.clusters import bring_up, choice, optional, systems
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.choice import Choice
@@ -170,10 +171,12 @@ def _set_up(world: World) -> str:
     return known[world.subject]
 
 
-def judge(suite: Suite, step: Any) -> None:
+def judge(suite: Suite, step: Any, world: World | None = None) -> None:
     """Takes back what a step has found when the cluster takes the run for dead. Raises Refusal with the reason."""
     try:
         suite.check_lease()
+        if world:
+            demand_node(world, red=step.exception is not None)
     except Refusal:
         step.exception = step.error_message = None  # behave keeps the first error: it would count as a broken promise
         raise
@@ -231,6 +234,7 @@ def _finish(world: World, *, failed: bool) -> None:
     if done:
         attach_text("Clean-up", "\n".join(map(str, done)))
     red = failed or bool(world.contradiction) or any(entry.error for entry in done)
+    demand_node(world, red=red)
     # A scenario that is red for a reason of its own says nothing of an invariant that was kept in it.
     also_checked(promise for promise, kept in world.invariants.items() if not (kept and red))
     world.suite.check_lease()
