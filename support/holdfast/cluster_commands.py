@@ -67,6 +67,7 @@ def status(options: argparse.Namespace) -> int:
     from holdfast.clusters import choice, delivery, systems
     from holdfast.faults import intents
     from holdfast.kube import ApiError
+    from holdfast.observer import agents
 
     where = choice.settle(print)
     status = where.platform.status()
@@ -81,6 +82,9 @@ def status(options: argparse.Namespace) -> int:
             asleep = delivery.is_asleep(cluster, namespace)
             wake = "; an `up` or `test` that names it wakes it" if asleep else ""
             print(f"  {name}  {'asleep' if asleep else 'awake'}  in the namespace {namespace}{wake}")
+    with contextlib.suppress(ApiError):
+        for line in agents.open_observer(where.connect()) if status.running else ():
+            print(f"  {line}")
     with contextlib.suppress(ApiError):  # an account that may not read them has injected none
         for fault in intents.read_all(where.connect()) if status.running else ():
             print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")

@@ -88,8 +88,8 @@ class Note:
             least, most = sum(one for one, _ in counts), sum(one for _, one in counts)
             if (least, most) == self._written and not ended:
                 return
-            numbers = {"least": least * self._counted, "most": most * self._counted}
-            record = Record(**self._words, **numbers, run=self._run, at=self._cluster.now().timestamp(), ended=ended)
+            told, at = (least, most) if self._counted else (0, 0), self._cluster.now().timestamp()
+            record = Record(**self._words, run=self._run, at=at, least=told[0], most=told[1], ended=ended)
             text = json.dumps({**asdict(record), "text": _told(self._namespace, [record])})  # for the janitor's log
             _store(self._cluster, self._namespace, self._key, text if most else None)
             self._written = (least, most)

@@ -11,7 +11,7 @@ from holdfast import cluster_commands
 from holdfast.base.errors import Refusal
 from holdfast.clusters import choice
 from holdfast.kube import ApiError
-from holdfast.observer import leftovers
+from holdfast.observer import agents, leftovers
 from holdfast.observer.leftovers import Leftover, Note, Share
 from holdfast.observer.presence import Presence
 from holdfast.report.redaction import REDACTOR
@@ -134,6 +134,7 @@ def test_records_are_bounded_summed_up_and_apart_for_each_namespace():
 def test_status_names_them_on_an_existing_cluster_until_they_are_forgotten(monkeypatch, capsys):
     cluster = ConfigMaps()
     cluster.list = lambda *_, **__: []  # no fault is active
+    monkeypatch.setattr(agents, "open_observer", lambda _: [])
     platform = fake(status=lambda: fake(name="existing", summary="answers", nodes=[], running=True))
     where = fake(platform=platform, connect=lambda: cluster, profiles={"p": fake(cluster=fake(namespace="x"))})
     monkeypatch.setattr(choice, "settle", lambda _: where)
