@@ -88,7 +88,7 @@ def status(options: argparse.Namespace) -> int:
     with contextlib.suppress(ApiError):  # an account that may not read them has injected none
         for fault in intents.read_all(where.connect()) if status.running else ():
             print(f"  broken on purpose by run {fault.run}: {fault.target} ({fault.kind}); `holdfast halt` mends it")
-    if status.running:
+    if status.running and (namespaces or status.name not in clusters.OWN):
         _tell_leftovers(where.connect(), list(dict.fromkeys(namespaces)), getattr(options, "forget", ""))
     return ExitCode.OK if status.running else ExitCode.NO_PLATFORM
 
@@ -98,6 +98,8 @@ def _tell_leftovers(cluster: Cluster, namespaces: list[str], forget: str) -> Non
     from holdfast.kube import ApiError
     from holdfast.observer import leftovers
 
+    if not namespaces:
+        print("  test data that runs have left is named for the namespace of a profile, and none was given")
     forgotten = 0
     for namespace in namespaces:
         try:

@@ -174,9 +174,9 @@ def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
 def test_what_a_scenario_makes_up_is_valid_unique_marked_with_its_run_and_removed() -> None:
     system, registered = FakePlatform(run="run7"), list[str]()
     del system.mark
-    system.clean_up = lambda name, action: registered.append(name)
+    system.left_data = fake(removed_by=lambda name, action, left: registered.extend([name, left.prefix]))
     people = [system.visitor() for _ in range(20)]
     assert len({one.email for one in people}) == len({one.password for one in people}) == 20
     assert all(re.fullmatch(r"hf-run7-[0-9a-f-]+@example\.com", one.email) for one in people)
     assert all(re.fullmatch(r"Aa1-\w{8,}", one.password) for one in people), "a capital, a letter, a digit and a sign"
-    assert registered == ["remove what the scenario has made on the platform"]
+    assert registered == ["remove what the scenario has made on the platform", system.mark]

@@ -350,9 +350,11 @@ def test_a_side_without_its_database_is_asked_at_its_own_address(
 
 
 def test_what_a_killed_run_has_left_is_removed_by_its_seller() -> None:
-    removed: list[Any] = []
+    removed, swept = list[Any](), list[Any]()
     market: Any = fake(own=OWN, made={}, remove=removed.extend, stored=lambda *_: [{"id": 9, "user_id": 1}])
+    market.left_data = fake(swept=lambda *told: swept.append(told))
     Svetu._remove_made(market)
+    assert swept == [("listings", 900.0)]
     assert [(who.number, one.id) for who, one in removed] == [(1, 9)]
 
 
