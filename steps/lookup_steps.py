@@ -86,9 +86,7 @@ def all_others_copy_it(context: BehaveContext) -> None:
 @then("its loss would cost no confirmed data")
 def its_loss_costs_no_data(context: BehaveContext) -> None:
     """By the settings: whatever the leader confirms, somebody else has it, too, or it is on a disk."""
-    store, within = context.world.things.get(leaders.Leader).store, context.suite.limits.at_rest
-    reason = "Confirmed data can be lost with the leader"
-    context.world.eventually(store.risks, leaders.keeps_everything(), within, reason)
+    leaders.demand_safe_settings(context.world, context.world.things.get(leaders.Leader).store)
 
 
 @then("{copies:Count} copies follow it")

@@ -37,7 +37,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic.begin(context.world, store_of(context.world.installation, store).write())
+    traffic.begin(context.world, store_of(context.world.installation, store).begin_writing())
 
 
 @given("a program keeps its connection to the leading {store:Member}")

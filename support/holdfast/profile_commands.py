@@ -58,11 +58,14 @@ def check(say: Say, *, offline: bool, read_only: bool = False, full: bool = Fals
         raise
     from holdfast.runner.fault_plan.listing import with_faults
     from holdfast.runner.profile_check import check as compare  # which takes a second to load
-    from holdfast.runner.profile_trial import observer_for, tried
+    from holdfast.runner.profile_trial import about_observer, observer_for, tried
 
     code = int(ExitCode.OK)
     for name, profile in where.profiles.items():
         checked = compare(cluster, where.platform, name, profile)
+        if checked.present and not checked.asleep:
+            for line in about_observer(cluster, where.platform, profile):
+                say(line)
         if read_only or checked.asleep or checked.exit_code == ExitCode.MISSING_RIGHT or not checked.present:
             observer: Observer | str = "--read-only" if read_only else "no run could begin"
         else:

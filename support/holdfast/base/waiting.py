@@ -8,7 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Generic, Protocol, TypeVar, cast
+from typing import Generic, Protocol, TypeVar
 
 from hamcrest.core.matcher import Matcher
 from hamcrest.core.string_description import StringDescription
@@ -260,8 +260,8 @@ class _Poller(Generic[T]):
             self.timeline.add(self.elapsed, f"({error})")
             return
         self._error = None
-        told = isinstance(self.last, list) and self.last and all(isinstance(one, str) for one in self.last)
-        self.timeline.add(self.elapsed, "; ".join(cast(list[str], self.last)) if told else str(self.last))
+        told = "; ".join(map(str, self.last)) if isinstance(self.last, list) and self.last else str(self.last)
+        self.timeline.add(self.elapsed, told)
         if isinstance(self._matcher, ComplaintMatcher):
             found = self._matcher.complaints(self.last)
             right, self.hopeless = not found, any(isinstance(one, Final) for one in found)

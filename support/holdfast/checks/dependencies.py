@@ -45,7 +45,7 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
     noun = system.profile.stores[name].noun
     system.stores_meant[noun] = name
     injector(world)  # nothing is written where nothing may be broken
-    writer = store_of(system, noun).write()
+    writer = store_of(system, noun).begin_writing()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
     writer.run.wait_confirmed(_SHOW_IT_WORKS, writer.leading, world.suite.limits.warm_up)
     if traffic := world.find_traffic():

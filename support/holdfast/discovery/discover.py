@@ -18,6 +18,7 @@ from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace, read
 from holdfast.discovery.uses import with_uses
 from holdfast.discovery.workload import Found, Workload, program_of, workloads
+from holdfast.findings.finding import listing
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles.stores import KINDS
 
@@ -42,7 +43,7 @@ class Discovery:
     def lines(self) -> Iterator[str]:
         """What there is, which risks can be seen, and what could not be seen."""
         yield from (f"  {one.name}: {one.what}" for one in self.found)
-        risks = [f"  {one.name}: {risk}" for one in self.found for risk in one.risks]
+        risks = list(listing({one.name: one.findings for one in self.found}))
         if self.not_understood:
             yield f"Not understood, so not in the profile and not judged: {_some(self.not_understood)}."
         partial = self.not_understood or self.unread or any(one.unseen or not one.section for one in self.found)
@@ -84,7 +85,7 @@ def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
         raise Refusal(f'"{namespace}" is no name of a namespace.', "Name one with -n.", ExitCode.USAGE)
     around = read(cluster, namespace)
     everything = workloads(around)
-    found = _described(around, everything)
+    found = described(around, everything)
     known = {(one.kind, name) for entry in found for one in entry.covers for name in one.names}
     named = {entry.name for entry in found if not entry.covers}  # by a plugin that does not say what it covers
     rest = [one.name for one in everything if (one.kind, one.name) not in known and one.name not in named]
@@ -104,7 +105,7 @@ def save(text: str, file: Path) -> None:
         raise Refusal(sentence, "Name another file with --output.", ExitCode.USAGE) from error
 
 
-def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
+def described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
     """Stores, then websites and other workloads. A duplicate name is made longer: a profile has each once."""
     stores: list[tuple[str, Found]] = [
         (kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)
@@ -121,8 +122,8 @@ def _described(around: Namespace, everything: Sequence[Workload]) -> list[Found]
             name = f"{name} {word}"
         found[name] = replace(one, name=name)
     named = list(found.values())
-    described = named[len(sites) :]
-    return [*described, *with_uses(named[: len(sites)], [one for one in described if one.section], everything)]
+    behind = named[len(sites) :]
+    return [*behind, *with_uses(named[: len(sites)], [one for one in behind if one.section], everything)]
 
 
 def _other_store(one: Workload) -> str:

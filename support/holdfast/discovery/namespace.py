@@ -27,6 +27,8 @@ _KINDS = (
     *(*_WORKLOADS, "pods", "services", "configmaps", "endpoints"),
     *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "replicasets", "networkpolicies"),
 )
+_OF_STORES = ("deployments", "statefulsets", "replicasets", "pods", "services", "configmaps", "poddisruptionbudgets")
+_GUARD_S = 30.0
 _ROUTES = ("httproutes", "ingressroutes", "routes")  # custom resources
 _ENTRANCE, _CLASSES = "entrance", "ingressclasses"
 
@@ -120,6 +122,14 @@ def read(cluster: Cluster, name: str) -> Namespace:
     ]
     silent = any(isinstance(answers[kind], Unreachable) for kind in (*_KINDS, *_ROUTES))
     return Namespace(name, found, unread, any(map(is_ingress_pod, controllers)), controllers, classes, cluster, silent)
+
+
+def read_stores(cluster: Cluster, name: str) -> Namespace:
+    """As much as tells how its stores are configured. Raises ApiError: a guard must not go on without that."""
+    answers = at_once({kind: partial(listed, cluster, kind, name) for kind in _OF_STORES}, _GUARD_S)
+    for error in (one for one in answers.values() if isinstance(one, ApiError)):
+        raise error
+    return Namespace(name, {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)})
 
 
 def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:

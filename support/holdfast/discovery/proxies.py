@@ -7,6 +7,8 @@ from dataclasses import dataclass
 
 from holdfast.discovery.hints import named_in, pattern
 from holdfast.discovery.workload import Workload, nearest, program_of
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,9 +30,9 @@ class Proxy:
         size = self.workload.size
         return f"applications come through {self.service} ({self.program}, {size} instance{'s' * (size > 1)})"
 
-    def risks(self, endangered: str) -> list[str]:
-        alone = f"there is only one {self.program} ({self.workload.name}), and all writes stop with it ({endangered})"
-        return [alone] if self.workload.size == 1 else []
+    def risks(self, endangered: str) -> list[Finding]:
+        alone = f"there is only one {self.program} ({self.workload.name}), and all writes stop with it"
+        return [rules.SINGLE_PROXY.found(alone, endangered)] if self.workload.size == 1 else []
 
 
 def proxy_of(one: Workload, port: int, *, own: str = "", general: str) -> Proxy | None:

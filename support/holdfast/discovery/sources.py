@@ -88,6 +88,18 @@ class Sources:
                     return f"{name}/{keys.get(inside, inside)}"
         return ""
 
+    def text_of(self, path: str) -> str | None:
+        """The file at this path, if a mounted ConfigMap has it."""
+        for mount, source in self._mounted():
+            folder = mount["mountPath"].rstrip("/")
+            if "configMap" in source and f"{path}/".startswith(f"{folder}/"):
+                data = self._config_map(source["configMap"].get("name", ""))
+                keys = {one["path"]: one["key"] for one in source["configMap"].get("items", [])}
+                inside = f"{mount.get('subPath', '')}{path.removeprefix(folder)}".strip("/")
+                if (key := keys.get(inside, "") if keys else inside) in data:
+                    return data[key]
+        return None
+
     def mounted_key(self, key: str) -> str:
         """<secret>/<key> of the only key that fits this pattern among all Secrets that it mounts; or nothing."""
         secrets = [source["secret"] for _, source in self._mounted() if "secret" in source]

@@ -12,6 +12,7 @@ from holdfast.base.hosts import bracketed
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged
+from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.kube.ingresses import without_controller
 from holdfast.kube.rollouts import gap_in_rollout
@@ -96,7 +97,7 @@ def _routed(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Ite
         asked[host].append(set(names))
         behind = [(services[name], _port(services[name], route)) for name, route in names.items()]
         unserved = first.kind == "Ingress" and without_controller(first.body, around.classes, around.controllers)
-        risks = [f"{unserved} (WB-101)"] if unserved else []
+        risks = [rules.INGRESS_UNSERVED.found(unserved, "WB-101")] if unserved else []
         more = f" {path.strip('/').replace('/', ' ') or first.service}" if asked[host][1:] else ""
         known = first.address or around.entrance or first.kind != "Ingress"
         if (public := host or first.address) and "*" not in public and known:
@@ -210,13 +211,15 @@ def _serving(one: Workload, ports: Sequence[Port]) -> Found:
     for service in services:
         name = service["metadata"]["name"]
         risks += [
-            f"the Service {name} also leads to pod {pod}, which is no replica (WB-101)"
+            rules.STRANGER.found(f"the Service {name} also leads to pod {pod}, which is no replica", "WB-101")
             for pod in one.strangers(service)
         ]
     if "tcpSocket" in container.get("readinessProbe", {}):
-        risks.append("the readiness probe is a tcpSocket: a hung pod passes it (WB-105)")
+        seen = "the readiness probe is a tcpSocket: a hung pod passes it"
+        risks.append(rules.TCP_READINESS_PROBE.found(seen, "WB-105"))
     if (one.kind == "Deployment" or one.size > 1) and all(gaps := [gap_in_rollout(part.body) for part in one.parts]):
-        risks.append(f"a rollout stops every pod before it starts new ones: {gaps[0]} (WB-104)")
+        seen = f"a rollout stops every pod before it starts new ones: {gaps[0]}"
+        risks.append(rules.ROLLOUT_GAP.found(seen, "WB-104"))
     return Found("workloads", one.name, _what(one), entry, risks, (), comments, [one], one.shut_out(port))
 
 
@@ -262,7 +265,7 @@ def _autoscaler(one: Workload) -> tuple[dict[str, Any], Mapping[str, str], Seque
             "memory_average": wanted.get("memory", {}).get("averageValue"),
         }
         blind = [
-            f"the HPA {name} has no metrics (WB-109)"
+            rules.BLIND_AUTOSCALER.found(f"the HPA {name} has no metrics", "WB-109")
             for state in body.get("status", {}).get("conditions", [])
             if state["status"] == "False" and str(state.get("reason")).startswith("FailedGet")
         ]

@@ -13,11 +13,14 @@ from holdfast.clusters.delivery import AWAKE_SIZE
 from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding, as_findings
 from holdfast.kube import Json, policies
 from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
 _NO_WORKLOADS = {*_KINDS.values(), "ReplicaSet", "Job", "Node"}  # as owners of pods
+_REVISION = "controller-revision-hash"
 _PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
 
 
@@ -29,11 +32,15 @@ class Found:
     name: str
     what: str  # completes "<name> is ..."
     entry: Mapping[str, Any]
-    risks: Sequence[str] = ()  # each with the promises that it endangers
+    risks: Sequence[str] = ()  # findings, or plain texts
     unseen: Sequence[str] = ()  # what cannot be checked without a run or a password
     comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
     covers: Sequence[Workload] = ()  # the workloads that it accounts for, its poolers among them
     shut_out: Sequence[str] = ()  # NetworkPolicies that keep the observer out, each with the remedy
+
+    @property
+    def findings(self) -> list[Finding]:
+        return as_findings(self.risks, rules.OTHER)
 
 
 @dataclass(frozen=True, slots=True)
@@ -244,25 +251,32 @@ class Workload:
             dict.fromkeys(filter(None, (policies.shut_out(self.around.name, there, one, ports) for one in labels)))
         )
 
-    def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[str]:
+    def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[Finding]:
         """What it lacks to stay available through pod loss, node loss and rollouts, where a promise is at risk."""
         if self.size == 1 and endangered.spare:
-            yield f"there is only one replica, so nothing can take over ({endangered.spare})"
+            yield rules.SINGLE_REPLICA.found("there is only one replica, so nothing can take over", endangered.spare)
         if "readinessProbe" not in container:
-            yield f"no readiness probe: pods get requests before they can answer ({endangered.readiness})"
+            seen = "no readiness probe: pods get requests before they can answer"
+            yield rules.NO_READINESS_PROBE.found(seen, endangered.readiness)
         if self.size > 1 and endangered.budget:
-            yield from (f"{text} ({endangered.budget})" for text in self._budget_risks())
+            yield from self._budget_risks(endangered.budget)
         if self.size > 1 and endangered.machines:
             yield from self.crowded(self.size - 1, endangered.machines)
         if endangered.volume and not self._has_lasting_volume(container):
-            yield f"the data is not on a volume: it is gone with the pod ({endangered.volume})"
+            yield rules.NO_VOLUME.found("the data is not on a volume: it is gone with the pod", endangered.volume)
+        for one in self.parts:
+            newest = one.body.get("status", {}).get("updateRevision")
+            pods = (pod["metadata"] for pod in replace(one, others=()).pods) if newest else ()
+            if old := [pod["name"] for pod in pods if pod.get("labels", {}).get(_REVISION, newest) != newest]:
+                yield rules.OUTDATED_PODS.found(f"{one.name}: {', '.join(old)} of an older revision")
 
-    def crowded(self, bearable: int, endangered: str) -> Iterator[str]:
+    def crowded(self, bearable: int, endangered: str) -> Iterator[Finding]:
         """Whether one node carries more pods than may be lost at once."""
         for machine, number in Counter(pod["spec"].get("nodeName", "") for pod in self.pods).most_common(1):
             if machine and number > bearable:
                 all_of = "all" if number == self.size else f"{number} of"
-                yield f"{all_of} {self.size} pods are on the node {machine}, and go with it ({endangered})"
+                seen = f"{all_of} {self.size} pods are on the node {machine}, and go with it"
+                yield rules.ONE_NODE.found(seen, endangered)
 
     def strangers(self, service: Json) -> list[str]:
         """Running pods outside any workload, such as a Job's, that the Service also selects."""
@@ -281,17 +295,18 @@ class Workload:
                 return {"volume": {"claim": name, "size": size, "path": paths[name]}}
         return {}
 
-    def _budget_risks(self) -> Iterator[str]:
+    def _budget_risks(self, endangered: str) -> Iterator[Finding]:
         """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
         budgets = {one["metadata"]["name"]: one["spec"] for one in self.around.selecting("poddisruptionbudgets", known)}
         if not budgets and self.around.is_read("poddisruptionbudgets"):
-            yield "no PodDisruptionBudget: a drain may evict all pods at once"
+            yield rules.NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", endangered)
         for name, spec in budgets.items():
             least = spec.get("minAvailable", 0)
             keeps_all = least == "100%" or (isinstance(least, int) and least >= self.size)
             if keeps_all or spec.get("maxUnavailable") in (0, "0%"):
-                yield f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
+                seen = f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
+                yield rules.BUDGET_BLOCKS_DRAIN.found(seen, endangered)
 
     def _has_lasting_volume(self, container: Json) -> bool:
         """Whether anything that the container mounts outlives its pod."""

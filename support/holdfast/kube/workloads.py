@@ -114,10 +114,21 @@ def claims_of(pod: Json) -> dict[str, str]:
 
 
 def mounts_only_ephemeral(pod: Json, container: str) -> bool:
-    fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
-    lasting = {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
     own = (one for one in pod["spec"]["containers"] if one["name"] == container)
-    return not any(mount["name"] in lasting for one in own for mount in one.get("volumeMounts", []))
+    return not any(mount["name"] in _lasting_volumes(pod) for one in own for mount in one.get("volumeMounts", []))
+
+
+def outlives_pod(pod: Json, container: str, directory: str) -> bool:
+    """Whether a directory of a container does; without one, whether any of its mounts does."""
+    if not directory:
+        return not mounts_only_ephemeral(pod, container)
+    mount = mount_under(pod, container, directory)
+    return mount is not None and mount["name"] in _lasting_volumes(pod)
+
+
+def _lasting_volumes(pod: Json) -> set[str]:
+    fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
+    return {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
 
 
 def not_started(status: Json) -> str:

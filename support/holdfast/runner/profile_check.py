@@ -14,8 +14,10 @@ from holdfast.base.feature_files import features_of
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.delivery import is_asleep
 from holdfast.clusters.systems import living_in
-from holdfast.discovery.namespace import at_once, listed
+from holdfast.discovery.declared import declared_in
+from holdfast.discovery.namespace import Namespace, at_once, listed, read
 from holdfast.faults.crashes.ephemeral import right_for
+from holdfast.findings.finding import Finding, listing
 from holdfast.kube import ApiError, Cluster, NotFound, Unreachable, policies
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.rbac import lacking
@@ -72,6 +74,8 @@ class Checked:
     snapshot: Cluster | None = None  # the namespace as it was read
     primaries: Mapping[str, str] = field(default_factory=dict)  # store -> pod, where it was asked
     faults: Sequence[str] = ()  # the lines that list each fault
+    findings: Mapping[str, Sequence[Finding]] = field(default_factory=dict)  # by entry of the profile
+    around: Namespace | None = None  # from which they were read
 
     @property
     def exit_code(self) -> int:
@@ -91,6 +95,9 @@ class Checked:
             yield f"All of it is asleep: `{self.asleep}` wakes it."
         yield from _listed("Different from the profile:", self.differences)
         yield from self.tried
+        allowed = bool(self.profile and self.profile.allow.data_loss)
+        if told := list(listing(self.findings, data_loss=allowed)):
+            yield from ("Findings, each with the promises that it endangers:", *told)
         yield from _listed(
             "Warning: where NetworkPolicies are enforced, nothing can be judged of these:", self.warnings
         )
@@ -142,6 +149,7 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
     broken |= {*found.entries} if any(tags & of_places for _, tags in chosen) else set()
     tried = {word: state for word, state in states.items() if word in broken}
     cordons, everywhere = _cordons(cluster, tried) if tried else ([], False)
+    around = read(cluster, home)
     return Checked(
         present=[word for word in states if not wrong[word]],
         asleep=f"holdfast up {ours.option}" if ours else "",
@@ -156,7 +164,21 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
         profile=found,
         breaking=breaking,
         snapshot=cluster,
+        findings=_findings(around, found, {} if asleep else states),
+        around=around,
     )
+
+
+def _findings(
+    around: Namespace, profile: Profile, states: Mapping[str, PartState | ApiError]
+) -> dict[str, list[Finding]]:
+    """Those of the manifests, and of workloads that are not complete."""
+    found = declared_in(around, profile)
+    for word, state in states.items():
+        own = state.findings() if isinstance(state, PartState) and state.exists else []
+        known = {one.rule for one in own}
+        found[word] = [*own, *(one for one in found.get(word, ()) if one.rule not in known)]
+    return found
 
 
 def _or_error(question: Callable[[], T]) -> T | ApiError:
@@ -265,7 +287,7 @@ def _planned(
     @cache
     def lack(entry: str, tag: Tag) -> str:
         if tag.name == _TRIED and not profile.lacks.network_policies:
-            return ""
+            return str(_or_error(partial(rbac.why_not, cluster, profile, "fences")))
         return str(_or_error(partial(of(entry).lacking, [tag])))
 
     for file, feature in features_of():

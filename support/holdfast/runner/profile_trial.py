@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 
@@ -14,6 +14,9 @@ from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.clusters.base import ClusterProvider
+from holdfast.discovery.namespace import Namespace
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
 from holdfast.observer.install import NAMESPACE, NotInstalled
@@ -37,6 +40,7 @@ from holdfast.web.observer_blocked import refuse_if_blocked
 _AT_ONCE = 16  # subjects
 _BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten
 _NO_PAGE = (401, 403, 404)  # discover cannot know which paths are pages
+_OF_PODS = (rules.INCOMPLETE, rules.OUTDATED_PODS)
 TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
 
 
@@ -47,6 +51,15 @@ def about_observer(cluster: Cluster, platform: ClusterProvider, profile: Profile
         return [agents.forecast(cluster, source, [completed(profile, cluster)]), *agents.open_observer(cluster)]
     except ApiError:
         return []
+
+
+@dataclass(slots=True)
+class _Asked:
+    """What the stores have told, beside what was known without asking them."""
+
+    around: Namespace | None
+    findings: dict[str, Sequence[Finding]]
+    primaries: dict[str, str] = field(default_factory=dict)
 
 
 def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> Observer | str:
@@ -91,9 +104,9 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
         return replace(checked, tried=[f"Not tried, so nothing is known of passwords, ports and pages: {why}."])
     assert isinstance(observer, Observer)
     suite = Suite(settings_from(), profile, cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults))
-    primaries: dict[str, str] = {}
+    asked = _Asked(checked.around, dict(checked.findings))
     with ThreadPoolExecutor(_AT_ONCE) as pool:
-        answers = pool.map(partial(_try, suite, Deadline(_BEGIN_S), primaries), subjects)
+        answers = pool.map(partial(_try, suite, Deadline(_BEGIN_S), asked), subjects)
         results = dict(zip(subjects, answers, strict=True))
     done = {name: result for name, result in results.items() if result is not None}
     wrong = [f"{name}: {text}" for name, (texts, _) in done.items() for text in texts]
@@ -103,7 +116,8 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
     answered = {name for name, (texts, _) in done.items() if not texts}
     warnings = [] if answered == set(subjects) else checked.warnings
     differences, lines = [*checked.differences, *wrong], lines if lines[1:] else []
-    return replace(checked, differences=differences, tried=lines, warnings=warnings, primaries=primaries)
+    checked = replace(checked, primaries=asked.primaries, findings=asked.findings)
+    return replace(checked, differences=differences, tried=lines, warnings=warnings)
 
 
 def no_faults() -> FaultSession:
@@ -111,8 +125,8 @@ def no_faults() -> FaultSession:
     raise Unknown("a check of the profile breaks nothing")
 
 
-def _try(suite: Suite, deadline: Deadline, primaries: dict[str, str], subject: str) -> tuple[Sequence[str], str] | None:
-    """What is wrong, and else what was found; None when its turn came too late. Notes a store's primary."""
+def _try(suite: Suite, deadline: Deadline, asked: _Asked, subject: str) -> tuple[Sequence[str], str] | None:
+    """What is wrong, and else what was found; None when its turn came too late."""
     if deadline.over:
         return None
     world = World(suite, "check", subject)
@@ -123,14 +137,15 @@ def _try(suite: Suite, deadline: Deadline, primaries: dict[str, str], subject: s
         store = store_of(system, suite.profile.stores[subject].noun)
         if wrong := store.try_out():
             return wrong, ""
-        primaries[subject] = store.leading_pod().name
-        told, risks = f"{primaries[subject]} leads", store.risks(Deadline(LOOK_S))
+        asked.primaries[subject] = store.leading()
+        if asked.around:
+            store.around = asked.around
+        incomplete = (one for one in asked.findings.get(subject, ()) if one.rule in _OF_PODS)
+        asked.findings[subject] = [*incomplete, *store.findings(Deadline(LOOK_S))]
     except TROUBLE as error:
         lines = str(error).splitlines()
         return ["\n    ".join(lines[1:] if lines[0].startswith("The suite cannot get") else lines)], ""
-    if risks and not suite.profile.allow.data_loss:
-        told += f"; no run will stop it without `allow.data_loss`, since {'; '.join(risks)}"
-    return [], told
+    return [], f"{asked.primaries[subject]} leads"
 
 
 def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:

@@ -16,8 +16,10 @@ from holdfast.faults.base import Fault, FaultRunner, Injection, Marker
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.stop import Stopped
+from holdfast.findings.finding import Finding, fixes
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
+from holdfast.scenario import safety
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.drift import Arrangement, arrangement, is_as_before
 from holdfast.scenario.hits import Announced
@@ -68,6 +70,7 @@ class Injector:
         `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
         """
         (self.world.things.find(Announced) or Announced()).demand(fault, self.system)
+        safety.demand_harmless(self.world, fault, hit, nothing_stopped(self.world))
         self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is
@@ -150,6 +153,7 @@ def injector(world: World) -> Injector:
         _await_departures(world)
         runner.check(system.namespace)
         _demand_running(world)
+        _demand_complete(world)
         _demand_rest(world)
         made = Injector(world, runner, count_restarts(system), sizes(system), arrangement(system))
     world.things.put(made)
@@ -202,6 +206,21 @@ def _demand_running(world: World) -> None:
         raise _not_now(reason, troubled(Deadline(world.suite.limits.at_rest))) from broken
 
 
+def _demand_complete(world: World) -> None:
+    """What is demanded after a fault must hold before it, or the fault would be blamed."""
+
+    def incomplete(_: Deadline) -> list[Finding]:
+        return [one for state in world.installation.parts.states() for one in state.findings()]
+
+    complete: ComplaintMatcher[list[Finding]] = without_complaints("every workload complete", list)
+    reason = "The system is not complete, and nothing was broken on purpose"
+    try:
+        world.eventually(incomplete, complete, world.suite.limits.at_rest, reason)
+    except Broken as broken:
+        found = incomplete(Deadline(world.suite.limits.at_rest))
+        raise _not_now(reason, found, " ".join(fixes(found))) from broken
+
+
 def _demand_rest(world: World) -> None:
     """What was wrong before a fault says nothing of the promise, unless the system is set up to be like that."""
     at_rest: ComplaintMatcher[list[str]] = without_complaints("at rest before anything is broken", list)
@@ -215,9 +234,15 @@ def _demand_rest(world: World) -> None:
             raise _not_now(reason, one.unsettled(Deadline(world.suite.limits.at_rest))) from broken
 
 
-def _not_now(reason: str, seen: Sequence[str]) -> Refusal:
+def _not_now(reason: str, seen: Sequence[str], remedy: str = "") -> Refusal:
     told = "; ".join(seen) or "it comes and goes"
-    return Refusal(f"{reason}: {told}.", "Mend that, then run it again.", ExitCode.UNSAFE_TARGET)
+    return Refusal(f"{reason}: {told}.", remedy or "Mend that, then run it again.", ExitCode.UNSAFE_TARGET)
+
+
+def nothing_stopped(world: World) -> str:
+    """What a refusal has spared, in words that hold also after an earlier fault of the scenario."""
+    made = world.things.find(Injector)
+    return "nothing more was stopped after the earlier fault" if made and made.struck else "nothing was stopped"
 
 
 def unexplained_restarts(world: World) -> list[str]:

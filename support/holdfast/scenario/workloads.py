@@ -19,6 +19,8 @@ from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen, unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding, Stops, as_findings
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
 from holdfast.profiles import Profile, model
@@ -116,19 +118,29 @@ class PartState:
 
     def complaints(self) -> list[str]:
         """What is wrong; empty when the workload is complete."""
-        title = self.title
+        return list(self.findings())
+
+    def findings(self) -> list[Finding]:
+        """The same with their codes."""
+        title, ready = self.title, len(self.ready)
         if not self.exists:
-            return [f"{title} is missing"]
+            return [rules.INCOMPLETE.found(f"{title} is missing", passing=True)]
+        old = [pod for pod in self.living if self.revision and pod.revision != self.revision]
+        ready += sum(pod.ready for pod in old)  # they are told of once
         found = []
-        if len(self.ready) < self.wanted:
-            found.append(f"{title} has {len(self.ready)} of {self.wanted} replicas")
+        if ready < self.wanted:
+            found.append(f"{title} has {ready} of {self.wanted} replicas")
         elif self.exact and len(self.living) > self.wanted:
             found.append(f"{title} has {len(self.living)} replicas instead of {self.wanted}")
-        elif len(self.ready) < self.desired:
-            found.append(f"{title} has {len(self.ready)} of the {self.desired} replicas it is set to")
-        old = [pod.name for pod in self.living if self.revision and pod.revision != self.revision]
-        found += [f"{title}: {', '.join(old)} of an older revision"] if old else []
-        return found + [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]
+        elif ready < self.desired:
+            found.append(f"{title} has {ready} of the {self.desired} replicas it is set to")
+        outdated = [f"{title}: {', '.join(pod.name for pod in old)} of an older revision"] if old else []
+        troubled = [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]
+        return [
+            *as_findings(found, rules.INCOMPLETE),
+            *as_findings(outdated, rules.OUTDATED_PODS),
+            *as_findings(troubled, rules.INCOMPLETE),
+        ]
 
     def __str__(self) -> str:
         return f"{self.name} {len(self.ready)}/{self.wanted}"
@@ -259,6 +271,15 @@ class Workload:
         """Nothing: the pods of a stateless workload may come and go at any time."""
         del deadline
         return []
+
+    def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
+        """What its settings say against a promise; with `only`, what stops that. Nothing, unless it is a store."""
+        del deadline, only
+        return []
+
+    def leading(self) -> str:
+        """The name of its primary's pod; empty where all pods are alike."""
+        return ""
 
     def never_settles(self) -> bool:
         """Whether its own settings keep `unsettled` from ever being empty: a broken promise, not a bad moment."""

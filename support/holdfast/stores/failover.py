@@ -13,6 +13,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Injection
+from holdfast.findings.finding import Stops, fixes
 from holdfast.kube import ApiError
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.downtime import HOLD_S, Moment
@@ -21,6 +22,7 @@ from holdfast.observer.run import ObserverError
 from holdfast.observer.verdicts import Measurement
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.report.charts import load_meanwhile
+from holdfast.scenario import safety
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.incident import Figure, Incident, Judged, judge_after_end, keeps_the_promise
@@ -167,8 +169,9 @@ def begin(world: World, noun: str) -> Failover:
     """
     store = store_of(world.installation, noun)
     refuse_cordoned(world.installation)
-    if blocked := store.failover_blocked():
-        raise Broken(f"The {noun} would not come back by itself, so {nothing_stopped(world)}.\nSeen:      {blocked}")
+    if blocked := safety.stopping(world, store, Stops.FAULTS):
+        told = f"Seen:      {'; '.join(blocked)}\nRemedy:    {' '.join(fixes(blocked))}"
+        raise Broken(f"The {noun} would not come back by itself, so {nothing_stopped(world)}.\n{told}")
     refuse_loss(world, store)
     if (traffic := world.find_traffic()) and traffic.dense:  # cheap enough to warm up during the checks
         traffic.hurry()

@@ -21,7 +21,7 @@ from holdfast.scenario.incident import let_happen
 from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, Failover, SecondFailure, begin
-from holdfast.stores.leaders import demand_one_leader, refuse_loss
+from holdfast.stores.leaders import demand_one_leader
 from holdfast.stores.store import store_of
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
@@ -150,9 +150,8 @@ def await_successor(incident: Failover) -> str:
 
 def lose_all(world: World, noun: str) -> Failover:
     """Every member is killed and deleted at the same moment; they come back with their data."""
-    store = store_of(world.installation, noun)
-    refuse_loss(world, store, store.not_persistent)
-    incident, members = begin(world, noun), store.ready_pods()
+    incident = begin(world, noun)
+    store, members = incident.store, incident.store.ready_pods()
     fault = PodsKilled(store.system.namespace, [pod.name for pod in members])
     return incident.strike(fault, recovery_budget.delivered(), members)
 
@@ -160,7 +159,6 @@ def lose_all(world: World, noun: str) -> Failover:
 def restart_all_members(world: World, noun: str) -> None:
     """Every member is deleted with its grace period, all at once; they come back with their data."""
     store, ready = store_of(world.installation, noun), injector(world)
-    refuse_loss(world, store, store.not_persistent)
     members = store.ready_pods()
     ready.inject(PodsDeleted(store.system.namespace, [pod.name for pod in members]), [], members, alongside=True)
     ready.end_all()

@@ -5,10 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
-from holdfast.scenario.fault_injection import Injector
+from holdfast.clients.sql import QuestionFailed
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding, Stops, as_findings, fixes, listing, stopped_by
+from holdfast.kube import ApiError
+from holdfast.observer.observer import ObserverError, RespError
+from holdfast.report.attach import attach_text
+from holdfast.report.caveats import attach_caveat
+from holdfast.scenario import safety
+from holdfast.scenario.fault_injection import nothing_stopped as nothing_stopped
 from holdfast.scenario.world import World
 from holdfast.stores.store import LOOK_S, Leadership, Store
 
@@ -70,24 +77,40 @@ def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
     return without_complaints("nothing confirmed that the leader alone has", lambda risks: risks)
 
 
-def nothing_stopped(world: World) -> str:
-    """What a refusal has spared, in words that hold also after an earlier fault of the scenario."""
-    made = world.things.find(Injector)
-    return "nothing more was stopped after the earlier fault" if made and made.struck else "nothing was stopped"
+def demand_safe_settings(world: World, store: Store) -> None:
+    """Raises Broken when confirmed data could go with the primary. All other findings are told beside the verdict."""
+
+    def look(deadline: Deadline) -> Sequence[str]:
+        return store.findings(deadline, Stops.PRIMARY)
+
+    reason = "Confirmed data can be lost with the leader"
+    try:
+        world.eventually(look, keeps_everything(), world.suite.limits.at_rest, reason)
+    except Broken as broken:
+        lost = [one for one in _tell_findings(store) if one.rule.stops is Stops.PRIMARY]
+        raise Broken("\n".join([str(broken), *(f"Remedy:    {fix}" for fix in fixes(lost))]), broken.timeline) from None
+    found = _tell_findings(store)
+    for stop in stopped_by(found, data_loss=bool(world.installation.profile.allow.data_loss)):
+        first = next(one for one in found if one.rule.stops is stop)
+        attach_caveat(f"The {store.name}: {first.line}. So {stop.value}.")
+
+
+def _tell_findings(store: Store) -> list[Finding]:
+    """All of them, which go into the report. That they cannot be read changes no verdict."""
+    try:
+        found = [*store.system.parts.state(store.name).findings(), *store.findings(Deadline(LOOK_S))]
+    except (ApiError, ObserverError, QuestionFailed, RespError, Unknown) as error:
+        attach_text("Findings could not be read", str(error))
+        return []
+    if found:
+        allowed = bool(store.system.profile.allow.data_loss)
+        attach_text("Findings", "\n".join(listing({store.name: found}, data_loss=allowed)))
+    return found
 
 
 def refuse_loss(world: World, store: Store, more: Callable[[], Sequence[str]] = tuple) -> None:
     """Raises Refusal when confirmed data could go with the primary, or for `more` reasons, unless that is allowed."""
-    if world.installation.profile.allow.data_loss:
-        return
-    deadline = Deadline(world.suite.limits.at_rest)
-    while risks := [*map(Final, more()), *store.risks(Deadline(LOOK_S))]:
-        if not (deadline.over or any(isinstance(one, Final) for one in risks)):
-            SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))  # a manager may be naming a synchronous replica
-            continue
-        raise Refusal(
-            f"Confirmed data could be lost with the leader of the {store.name}: {'; '.join(risks)}.",
-            f"{nothing_stopped(world).capitalize()}. "
-            'Where the data is for tests only, say so in the profile: allow: {data_loss: "..."}',
-            ExitCode.UNSAFE_TARGET,
-        )
+    allowed = world.installation.profile.allow.data_loss
+    found = as_findings(() if allowed else more(), rules.UNSAFE_SETTING) or safety.stopping(world, store, Stops.PRIMARY)
+    if found:
+        raise safety.refusal(world, store, found, nothing_stopped(world))

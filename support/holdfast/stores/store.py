@@ -2,36 +2,43 @@
 
 from __future__ import annotations
 
+import contextlib
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
 from holdfast.base.errors import Skipped
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import Deadline, Unknown, throughout
-from holdfast.clients.sql import SqlClient
+from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.discovery import namespace, workload
+from holdfast.discovery.declared import declared_of
 from holdfast.faults.base import Fault
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
 from holdfast.observer.ledger import LedgerVerdict, StoredRow
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.profiles import Profile
 from holdfast.profiles.section import Section
-from holdfast.profiles.stores import DATABASE, StoreSection
+from holdfast.profiles.stores import DATABASE, KINDS, StoreSection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import LOOK_S as LOOK_S
+from holdfast.scenario.safety import demand_room
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
+from holdfast.stores import disks
 
 if TYPE_CHECKING:
     from holdfast.stores.failover import Failover
 
-LOOK_S = 10.0  # seconds to query all members
 _EVERY_S = 1.0  # seconds between two polls for a second primary
 
 
@@ -56,6 +63,11 @@ class Store(Workload, ABC):
     entry: StoreSection
     # Whether pod labels mark the primary: where two programs set them in turn, one poll is not enough.
     labelled: ClassVar[bool] = False
+    # The promises that are at risk, for findings that name none.
+    at_risk: ClassVar[Mapping[Stops, str]] = {Stops.PRIMARY: "DB-104", Stops.OUTAGE: "DB-104"}
+    # What `discover` can only guess from manifests, and the store's own answers settle.
+    answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
+    disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
 
     @abstractmethod
     def leadership(self, deadline: Deadline) -> Leadership:
@@ -65,7 +77,7 @@ class Store(Workload, ABC):
     def risks(self, deadline: Deadline) -> list[str]:
         """The settings by which a confirmed write could be lost with the primary. No fault is injected then.
 
-        One that is Final is told at once; for the others to pass, the smoke test waits.
+        Findings, or plain texts. A text that is Final is told at once; for the others to pass, the smoke test waits.
         """
 
     @abstractmethod
@@ -75,6 +87,71 @@ class Store(Workload, ABC):
     @abstractmethod
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """What this very member has of the traffic's writes. Raises Unknown when it does not answer."""
+
+    def begin_writing(self) -> Traffic:
+        """`write`, where there is room for that. Raises Refusal."""
+        demand_room(self)
+        return self.write()
+
+    def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
+        """The one assessment, from its manifests and its servers. `only`: nothing else is asked than what stops this.
+
+        Raises Unknown when the servers cannot be asked.
+        """
+        sources: Mapping[Rule, Callable[[], Iterable[str]]] = {
+            rules.PAUSED: lambda: map(Final, filter(None, [self.failover_blocked()])),
+            rules.UNSAFE_SETTING: lambda: self.risks(deadline),
+            rules.SPLIT_BRAIN: self.split_risks,
+            rules.NO_VOLUME: lambda: map(Final, self.outage_risks()),
+            rules.DISK_LOW: lambda: self.room,
+        }
+        live = (
+            finding
+            for rule, ask in sources.items()
+            if only in (None, rule.stops)
+            for finding in as_findings(ask(), rule, self.at_risk.get(rule.stops, ""))
+        )
+        declared = (one for one in self.declared if one.rule not in self.answers and only in (None, one.rule.stops))
+        return list(dict.fromkeys([*live, *declared]))
+
+    @cached_property
+    def around(self) -> namespace.Namespace:
+        """Its namespace, as it was when first asked for."""
+        return namespace.read_stores(self.system.cluster, self.system.namespace)
+
+    @cached_property
+    def declared(self) -> Sequence[Finding]:
+        """What `holdfast discover` finds in its manifests."""
+        kind = KINDS[self.system.profile.kind_of(self.name)]
+        return declared_of(list(kind.discover(self.around, workload.workloads(self.around))), self.entry.name)
+
+    def split_risks(self) -> Sequence[str]:
+        """The settings that lose confirmed writes only when the primary is cut off from its replicas."""
+        return ()
+
+    def outage_risks(self) -> Sequence[str]:
+        """What loses the data when every pod is deleted; without failover, when the primary's is."""
+        return self.not_persistent(() if self.entry.failover or self.entry.least == 1 else [self.leading_pod()])
+
+    @cached_property
+    def room(self) -> Sequence[str]:
+        """Where the writers would fill or evict something, as it was before they began."""
+        pods = [] if self.system.profile.lacks.exec else self.ready_pods()
+        folder = self.data_folder(pods[0]) if pods else ""
+        return disks.nearly_full(self.system.cluster, [*map(self.place, pods)], folder, self.disk_needed)
+
+    def data_folder(self, pod: Pod) -> str:
+        """Where a member keeps its data; empty where it does not tell this account."""
+        with contextlib.suppress(QuestionFailed, Unknown):
+            return next(iter(self.data_folders(pod)), "")
+        return ""
+
+    def leading(self) -> str:
+        return self.leading_pod().name
+
+    def remove_own_data(self) -> str:
+        """Removes what killed runs have written, while no run is at work; says what that was, or nothing."""
+        return ""
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
         """Waits until the replicas have applied what the primary has now. The writers have stopped."""
@@ -89,7 +166,7 @@ class Store(Workload, ABC):
     def confirms_alone(self, leader: Pod) -> Sequence[str]:
         """The settings by which the primary would go on confirming writes when it is cut off."""
         del leader
-        return self.risks(Deadline(LOOK_S))
+        return [*self.risks(Deadline(LOOK_S)), *self.split_risks()]
 
     def takeover(self) -> RecoveryBudget:
         """How long its live settings allow for replacing a silent primary."""
@@ -181,12 +258,12 @@ class Store(Workload, ABC):
         """Names the members whose data lies on no PersistentVolumeClaim; empty when all data outlives its pod."""
         if not (pods := among or self.ready_pods()):
             raise Unknown(f"no member of the {self.name} is ready to tell where it keeps its data")
-        folders, container = self.data_folders(pods[0]), self.entry.container
+        folder, container = self.data_folder(pods[0]), self.entry.container
         lost = sorted(
             body["metadata"]["name"]
             for body in self.system.parts.bodies(self.name)
             # Where a member does not tell its folder, any lasting volume will do.
-            if (not is_on_claim(body, container, folders[0]) if folders else mounts_only_ephemeral(body, container))
+            if (not is_on_claim(body, container, folder) if folder else mounts_only_ephemeral(body, container))
         )
         lost = [name for name in lost if not among or name in [pod.name for pod in among]]
         return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(lost)}"] if lost else []

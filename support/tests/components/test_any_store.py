@@ -23,6 +23,8 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import ScaledDown
+from holdfast.findings import rules
+from holdfast.findings.finding import as_findings
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.run import ObserverError
@@ -124,11 +126,12 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
 
 def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> None:  # noqa: F811
     store = MagicMock()
-    store.risks.side_effect = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
+    told = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
+    store.findings.side_effect = [as_findings(one, rules.UNSAFE_SETTING) for one in told]
     leaders.refuse_loss(world, store)
     with pytest.raises(Refusal, match="fsync is off"):
         leaders.refuse_loss(world, store)
-    assert store.risks.call_count == 3
+    assert store.findings.call_count == 3
 
 
 def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811

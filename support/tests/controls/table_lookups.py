@@ -9,6 +9,8 @@ from typing import Any
 
 from holdfast.autoscaler.autoscaler import HpaRules
 from holdfast.checks.network_policies import ConnectionAttempts
+from holdfast.findings import rules
+from holdfast.findings.finding import as_findings
 from holdfast.stores.leaders import Leader
 from holdfast.stores.postgres.backup import LatestBackup
 from holdfast.stores.postgres.kind import PostgresStore
@@ -36,7 +38,16 @@ _SERVERS: dict[str, Any] = {"entry": _ENTRY, "is_watched": True, "_watching": 3}
 def _database(view: ClusterView) -> Leader:
     store: Any = fake(view=lambda _: view, _losses=lambda _leader, _replicas, known: known, **_SERVERS)
     asked = {name: partial(getattr(PostgresStore, name), store) for name in ("leadership", "unsettled", "risks")}
-    return Leader(fake(labelled=PostgresStore.labelled, **asked))
+    return _assessed(labelled=PostgresStore.labelled, **asked)
+
+
+def _assessed(risks: Any, **has: Any) -> Leader:
+    system = fake(parts=fake(state=lambda _: fake(findings=list)), profile=SHOP)
+
+    def findings(deadline: Any, _: Any = None) -> Any:
+        return as_findings(risks(deadline), rules.UNSAFE_SETTING)
+
+    return Leader(fake(name="store", system=system, findings=findings, risks=risks, **has))
 
 
 def _cache(view: CacheView) -> Leader:
@@ -48,9 +59,7 @@ def _cache(view: CacheView) -> Leader:
 
 def _kept(*places: bool) -> Leader:
     """Servers of which some keep on disk what they have."""
-    pods = [fake(name=f"redis-{number}", kept=kept) for number, kept in enumerate(places)]
-    store: Any = fake(ready_pods=lambda: pods, _risk=lambda pod: "" if pod.kept else "keeps nothing", **_SERVERS)
-    return Leader(fake(risks=partial(RedisStore.risks, store)))
+    return _assessed(lambda _: [f"redis-{number} keeps nothing" for number, kept in enumerate(places) if not kept])
 
 
 def _behind(trouble: str) -> InternalAddresses:

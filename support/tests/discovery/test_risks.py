@@ -15,11 +15,12 @@ from support.tests.discovery.arrangements import NS, QUICK
 from support.tests.fakes.api_fake import FakeApi
 
 Json = dict[str, Any]
+GUARDED = ["--min-replicas-to-write", "1"]
 SAFE = [made.under_patroni(), made.under_cnpg(), made.watched_redis(more=QUICK), made.website()]
 
 
 def risks(api: FakeApi) -> list[str]:
-    return [risk for one in discover(api.cluster(), NS, "").found for risk in one.risks]
+    return [risk.line for one in discover(api.cluster(), NS, "").found for risk in one.findings]
 
 
 def spoilt(api: FakeApi, *changes: Callable[[FakeApi], object]) -> FakeApi:
@@ -98,7 +99,9 @@ RISKY = {
     "a forgetful Redis": (
         spoilt(
             made.watched_redis(more=QUICK),
-            lambda api: server(api, "statefulsets", "sessions").update(args=["--appendonly", "no", "--save", '""']),
+            lambda api: server(api, "statefulsets", "sessions").update(
+                args=["--appendonly", "no", "--save", '""', *GUARDED]
+            ),
         ),
         "RD-104, RD-105",
     ),
@@ -106,10 +109,17 @@ RISKY = {
         spoilt(
             made.watched_redis(more=QUICK),
             lambda api: server(api, "statefulsets", "sessions").update(
-                args=["--appendonly", "yes", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"]
+                args=["--appendonly", "yes", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru", *GUARDED]
             ),
         ),
         "RD-107",
+    ),
+    "a master that confirms alone": (
+        spoilt(
+            made.watched_redis(more=QUICK),
+            lambda api: server(api, "statefulsets", "sessions").update(args=["--appendonly", "yes"]),
+        ),
+        "RD-110",
     ),
     "one instance": (spoilt(made.website(), alone("deployments", "site")), "WB-102, WB-103"),
     "no readiness check": (
@@ -149,7 +159,7 @@ RISKY = {
 @pytest.mark.parametrize(("api", "ids"), RISKY.values(), ids=RISKY)
 def test_a_risk_is_told_with_the_promises_that_it_endangers(api: FakeApi, ids: str) -> None:
     found = risks(api)
-    assert [risk for risk in found if risk.endswith(f"({ids})")] == found
+    assert [risk for risk in found if f"({ids}) [" in risk and "[other]" not in risk] == found
     assert len(found) == 1
 
 
@@ -162,7 +172,7 @@ def test_several_members_with_nobody_above_them() -> None:
     assert "which an operator fails over" in discover(api.cluster(), NS, "").found[0].what
     for name in ("orders-db", "orders-db-repl"):
         del api.get("services", name, NS)["spec"]["selector"]["role"]
-    assert risks(api) == ["nothing fails it over: writes stop until its primary is back (PG-102, PG-103)"]
+    assert risks(api) == ["nothing fails it over: writes stop until its primary is back (PG-102, PG-103) [no-failover]"]
 
 
 def test_every_promise_that_is_named_is_in_the_catalogue() -> None:

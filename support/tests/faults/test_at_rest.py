@@ -48,6 +48,7 @@ class Store:
 def world_of(cluster: FakeCluster, *stores: Store) -> World:
     profile = fake(cluster=fake(namespace="shop"), entries=PARTS, entry=PARTS.get)
     parts = fake(bodies=lambda _: cluster.list("pods", "shop"), pods=Parts(cluster.as_cluster(), profile).pods)
+    parts.states = list
     system = fake(cluster=cluster, namespace="shop", parts=parts, profile=profile)
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run", parts=PARTS), "run")
     suite = fake(limits=Limits(at_rest=0.3), run="run", faults=lambda: fake(runner=runner))
@@ -171,7 +172,8 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     world.installation.database = fake(
         labelled=True,
         leadership=lambda _: leaders.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
-        failover_blocked=str,
+        findings=lambda *_: [],
+        entry=PARTS["database"],
     )
     return world
 

@@ -36,6 +36,7 @@ from holdfast.runner.subjects import Subject, worded_for
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.suite import Suite
 from holdfast.scenario.world import World
+from holdfast.stores.store import Store
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_check import DATABASE, databases
@@ -121,7 +122,8 @@ def attempt(
     injector = Injector(world, runner, mock.Mock(explained=set()), {}, mock.Mock())
     refusal = None
     try:
-        injector.inject(fault, [], [])
+        with mock.patch.object(Store, "findings", return_value=[]):
+            injector.inject(fault, [], [])
     except Refusal as error:
         refusal = error
     assert runner.inject.called is injector.struck is bool(api.mutating) is (refusal is None)

@@ -17,7 +17,7 @@ Files = Mapping[str, str]  # path below support/, or below the checkout for step
 # Low to high. A module imports only from its own folder and from lower layers, not from a neighbour.
 _LAYERS = (
     "base",
-    "kube",
+    "kube findings",
     "clients profiles",
     "observer",
     "clusters",

@@ -15,6 +15,8 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Unknown
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.findings import rules
+from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
@@ -98,7 +100,8 @@ def test_who_comes_too_late_is_counted_and_not_called_well(observer: Observer, m
 
 
 def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
-    made = fake(try_out=try_out, leading_pod=lambda: fake(name="orders-0"), risks=lambda _: risks)
+    found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
+    made = fake(try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
     monkeypatch.setattr(profile_trial, "store_of", lambda *_: made)
 
 
@@ -108,8 +111,9 @@ def test_a_store_tells_who_leads_and_why_no_run_would_stop_it(
 ) -> None:
     store(monkeypatch, list, *risks)
     found = trial(fitting(profile_of(**DATABASE)), observer)
-    warned = "; no run will stop it without `allow.data_loss`, since fsync is off" if risks else ""
-    assert (found.tried[1:], found.exit_code) == ([f"  orders: orders-0 leads{warned}"], ExitCode.OK)
+    assert (found.tried[1:], found.exit_code) == (["  orders: orders-0 leads"], ExitCode.OK)
+    warned = "  orders: fsync is off (PG-104) [unsafe-setting]\n    So its primary is not hit without `allow.data_loss`"
+    assert (warned in "\n".join(found.lines())) == bool(risks)
 
 
 @pytest.mark.parametrize("try_out", [lambda: ["wrong password"], mock.Mock(side_effect=Unknown("wrong password"))])

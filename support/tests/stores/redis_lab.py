@@ -69,6 +69,9 @@ class Servers:
 
     def within(self, cluster: Namespace, /, **entry: Any) -> Any:
         """The same over the StatefulSet `redis` of this namespace, with nothing that fails it over."""
+        for (kind, *_), body in cluster.objects.items():
+            for mount in body["spec"]["containers"][0]["volumeMounts"] if kind == "pods" else ():
+                mount["mountPath"] = str(self.folder)
         size = cluster.get("statefulsets", "redis", SPACE)["spec"]["replicas"]
         whole = {"statefulset": "redis", "replicas": size, "port": self.port, "password": "passwords/right", **entry}
         profile = {"promises": ["redis"], "cluster": {"namespace": SPACE}, "redis": {"sessions": whole}}

@@ -67,4 +67,4 @@ def test_a_superuser_keeps_out_of_the_application_s_database(
 def test_a_redis_without_an_append_only_file(container: dict[str, Any], risky: bool) -> None:
     api = made.watched_redis(more=QUICK)
     server(api, "statefulsets", "sessions").update(container)
-    assert ["no append-only file" in risk for risk in risks(api)] == ([True] if risky else [])
+    assert any(risk.endswith("[redis-no-aof]") for risk in risks(api)) == risky

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -10,8 +11,11 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.findings.finding import Stops
+from holdfast.kube.execution import ExecResult
 from holdfast.scenario.fault_injection import injector
 from holdfast.stores import leaders
+from holdfast.stores.postgres import rules
 from support.tests.stores.postgres_lab import Members
 
 OFF, ON = "SET synchronous_commit = off", "SET synchronous_commit = on"
@@ -101,3 +105,35 @@ def test_a_refusal_says_whether_something_was_stopped_before_it(members: Members
     ready.struck = True
     with pytest.raises(Refusal, match=r"Nothing more was stopped after the earlier fault\."):
         leaders.refuse_loss(world, database)
+
+
+@pytest.mark.parametrize("name", ["fsync", "synchronous_commit"])
+def test_a_file_that_a_restart_would_read_counts_although_the_server_is_safe(
+    members: Members, tmp_path: Path, name: str
+) -> None:
+    members.do(f"ALTER SYSTEM SET {name} = off")  # and no reload
+    (found,) = risks(members, tmp_path, {"user": "postgres"})
+    assert (found.rule.code, f"{name} is off for the server" in found) == ("postgres-unsafe-at-start", True)
+
+
+def test_an_account_that_may_not_read_the_files_goes_by_the_manifests(members: Members, tmp_path: Path) -> None:
+    def codes(**account: str) -> list[str]:
+        world = members.scenario(tmp_path, account)
+        database = world.installation.database
+        database.declared = [rules.UNSAFE_AT_START.found("it starts with fsync off")]
+        return [one.rule.code for one in database.findings(Deadline(10), Stops.PRIMARY)]
+
+    assert (codes(), codes(user="postgres")) == (["postgres-unsafe-at-start"], [])
+
+
+@pytest.mark.parametrize(("free_kb", "refused"), [(20_000, True), (200_000, False)])
+def test_no_row_is_written_to_a_volume_that_is_nearly_full(
+    members: Members, tmp_path: Path, free_kb: int, refused: bool
+) -> None:
+    world = members.scenario(tmp_path)
+    told = f"Filesystem 1024-blocks Used Available Capacity Mounted on\n/dev/x 250000 1 {free_kb} 92% /data\n"
+    world.installation.cluster.answer = lambda *_: ExecResult(told, "", 0)
+    with pytest.raises(Refusal, match="disk-nearly-full") if refused else nullcontext():
+        world.installation.database.write()
+    assert members.do("SELECT to_regclass('holdfast.ledger') IS NULL") == refused
+    world.clean_ups.run()

@@ -5,21 +5,22 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property, partial
+from types import MappingProxyType
 from typing import Any, cast
 
 from hamcrest import not_
 
-from holdfast.base.matchers import Final
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually, steadily
 from holdfast.clients.sql import Account, QuestionFailed, Row, SqlClient
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
+from holdfast.findings.finding import Stops, as_findings
 from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.stores.access import Access, access_denied
 from holdfast.stores.credentials import name_at, password_of, tls_of
-from holdfast.stores.postgres import authentication, durability
+from holdfast.stores.postgres import authentication, durability, rules
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.manager import Manager
 from holdfast.stores.postgres.members import OWN_VIEW, REPLICATION, WHO, by_pod
@@ -50,6 +51,9 @@ class Postgres(Store):
 
     entry: PostgresSection
     labelled = True
+    at_risk = MappingProxyType({Stops.PRIMARY: "PG-104", Stops.OUTAGE: "PG-109"})
+    answers = (*Store.answers, rules.ASYNCHRONOUS, rules.EARLY_COMMIT, rules.UNSAFE_AT_START)
+    disk_needed = 40 * 2**20  # two more segments of the write-ahead log, and the rows
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
@@ -156,15 +160,15 @@ class Postgres(Store):
                 raise Unknown(f"no member of {self.name} is ready to tell its settings")
             primary = self.leading_pod() if pods[1:] else pods[0]
             lost = [] if self.entry.failover or not self.is_watched else self.not_persistent([primary])
-            return self._losses(primary, [], list(map(Final, lost)), replicated=False)
+            return self._losses(primary, [], [rules.NO_VOLUME.found(one, "PG-111") for one in lost], replicated=False)
         view = self.view(deadline)
         if view.leader is None or view.leader.follows is None:
-            return [*asynchrony_in(view), *view.unsafe_durability]
+            early = as_findings(view.unsafe_durability, rules.EARLY_COMMIT, "PG-104")
+            return [*as_findings(asynchrony_in(view), rules.ASYNCHRONOUS, "PG-104"), *early]
         replicas = [member.pod for member in view.members if member.follows]
         by_setting = view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
-        return self._losses(
-            view.leader.pod, replicas, [Final(one) if by_setting else one for one in asynchrony_in(view)]
-        )
+        behind = [rules.ASYNCHRONOUS.found(one, "PG-104", passing=not by_setting) for one in asynchrony_in(view)]
+        return self._losses(view.leader.pod, replicas, behind)
 
     def demand_access(self) -> None:
         """AccessDenied: if a member keeps the suite out."""
@@ -358,11 +362,12 @@ class Postgres(Store):
     ) -> list[str]:
         """The known risks, and those of settings and tables. AccessDenied: if there is none but one may be hidden."""
         sql_in = partial(self._sql_as, self._reader, 0)
-        found, hidden = durability.risks_of(sql_in, leader, replicas, replicated=replicated)
+        declared = [one for one in self.declared if one.rule is rules.UNSAFE_AT_START]
+        found, hidden = durability.risks_of(sql_in, leader, replicas, declared, replicated=replicated)
         if hidden and not (known or found):
             seen = f"a synchronous_commit that is set for {self._reader.user} or its database hides the server's"
             raise access_denied(self.name, seen, authentication.filled(durability.UNHIDE, self._reader))
-        return [*known, *map(Final, found)]
+        return [*known, *found]
 
 
 def postgres_of(system: Installation) -> Postgres:

@@ -11,7 +11,10 @@ from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.proxies import Proxy, by_store, proxy_of
 from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged, nearest, port_of
+from holdfast.findings import rules as general
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json
+from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.section import MANAGERS
 
 _PORT = 5432
@@ -20,10 +23,18 @@ ENDANGERED = PromisesAtRisk(
 )
 _ALONE = PromisesAtRisk(spare="", readiness="PG-111", budget="", machines="", volume="PG-109, PG-111")
 TAKEOVER_S = 30.0  # seconds that PG-103 promises
-ASYNCHRONOUS = "replicas are asynchronous: confirmed writes can be lost in a failover (PG-104)"
-PAUSED = "automatic failover is paused: no member takes over (PG-102, PG-103, PG-106)"
+ASYNCHRONOUS = rules.ASYNCHRONOUS.found(
+    "replicas are asynchronous: confirmed writes can be lost in a failover", "PG-104"
+)
+EARLY_COMMIT = rules.EARLY_COMMIT.found(
+    "writes are confirmed before a second member has them on disk (synchronous_commit, fsync)", "PG-104"
+)
+PAUSED = general.PAUSED.found("automatic failover is paused: no member takes over", "PG-102, PG-103, PG-106")
 UNPUBLISHED = "no publication of its database may take in new tables"
-_NO_FAILOVER = "nothing fails it over: writes stop until its primary is back (PG-102, PG-103)"
+_NO_FAILOVER = general.NO_FAILOVER.found(
+    "nothing fails it over: writes stop until its primary is back", "PG-102, PG-103"
+)
+_SETTING = r"(fsync|synchronous[_-]commit)\s*=\s*['\"]?(\w+)"
 _OFF = ("off", "false", "no", "0")
 
 
@@ -80,12 +91,13 @@ def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
     if manager:
         risks = [
             *one.risks(server, ENDANGERED),
+            *_unsafe_at_start(one, server, "PG-104"),
             *([] if pattern("postgres.synchronous").search(text) else [ASYNCHRONOUS]),
         ]
         risks += [] if one.services_for("leading") else [to_replicas(entry)]
         unseen = [f"how soon {manager} fails it over"]
         return described(one, server, f"which {manager} fails over", entry | {"failover_by": manager}, risks, unseen)
-    risks = [*one.risks(server, _ALONE), _NO_FAILOVER]
+    risks = [*one.risks(server, _ALONE), *_unsafe_at_start(one, server, "PG-111"), _NO_FAILOVER]
     if one.size == 1:
         return described(one, server, "without failover", entry, risks)
     if fixed:
@@ -96,8 +108,21 @@ def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
     return described(one, server, "without a failover manager that holdfast recognises", entry, risks, unseen)
 
 
-def to_replicas(entry: Mapping[str, Any]) -> str:
-    return f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too (PG-101)"
+def _unsafe_at_start(one: Workload, server: Json, endangered: str) -> Iterator[Finding]:
+    """By the lines of its files, and by its arguments, which override them."""
+    sources = one.sources(server)
+    said = [
+        *re.findall(rf"(?m)^\s*{_SETTING}", sources.files()),
+        *re.findall(rf"(?:-c\s*|--){_SETTING}", sources.command),
+    ]
+    for name, value in {name.replace("-", "_"): value.lower() for name, value in said}.items():
+        if value in _OFF:
+            yield rules.UNSAFE_AT_START.found(f"it starts with {name} {value}: a crash loses writes", endangered)
+
+
+def to_replicas(entry: Mapping[str, Any]) -> Finding:
+    seen = f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too"
+    return rules.WRITES_REACH_REPLICAS.found(seen, "PG-101")
 
 
 def _through(found: Found, proxies: Sequence[Proxy]) -> Found:

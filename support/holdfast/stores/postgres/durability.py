@@ -8,7 +8,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from holdfast.clients.sql import QuestionFailed, Row, SqlClient
+from holdfast.findings.finding import Finding
 from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres import rules
 
 _ASK_S = 3.0  # seconds; catalogues answer in milliseconds
 _SHOWN = 3  # unlogged tables of one database
@@ -47,6 +49,12 @@ SELECT pg_read_file('postmaster.opts') AS options, coalesce(
   (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit' ORDER BY seqno DESC LIMIT 1), 'on'
 ) AS value
 """
+# The same two as a restart would read them, for a superuser.
+_IN_FILES = """
+SELECT s.name,
+  (SELECT lower(f.setting) FROM pg_file_settings f WHERE lower(f.name) = s.name ORDER BY seqno DESC LIMIT 1) AS value
+FROM pg_settings s WHERE s.name IN ('fsync', 'synchronous_commit') AND s.source <> 'command line' ORDER BY 1
+"""
 UNHIDE = (
     "ALTER ROLE {user} RESET synchronous_commit; ALTER ROLE {user} IN DATABASE {database} RESET synchronous_commit; "
     "or name a database without this setting (key `account.database`)."
@@ -71,18 +79,34 @@ class Setting:
 
 
 def risks_of(
-    sql_in: Callable[[str], SqlClient], leader: Pod, replicas: Sequence[Pod], *, replicated: bool
-) -> tuple[list[str], bool]:
-    """The risks of settings and tables, and whether a setting is hidden. `sql_in`: by database, empty for the usual."""
-    sql, settings = sql_in(""), list[Setting]()
-    databases = databases_of(sql, leader.ip)
+    sql_in: Callable[[str], SqlClient],
+    leader: Pod,
+    replicas: Sequence[Pod],
+    declared: Sequence[Finding] = (),
+    *,
+    replicated: bool,
+) -> tuple[list[Finding], bool]:
+    """The risks of settings and tables, and whether a setting is hidden. `sql_in`: by database, empty for the usual.
+
+    `declared`: what the manifests say of its files. That counts where the account may not read them.
+    """
+    sql, settings, in_files = sql_in(""), list[Setting](), list[Finding]()
+    databases, promise = databases_of(sql, leader.ip), "PG-104" if replicated else "PG-111"
     for pod in (leader, *replicas):
         server = "the server" if pod is leader else f"the server {pod.name}, a replica"
         for one in read_settings(sql, pod.ip, server):
             settings.append(revealed(one, sql, pod.ip, map(sql_in, databases)) if one.value is None else one)
+        try:
+            rows = sql.ask(pod.ip, _IN_FILES, within=_ASK_S)
+        except QuestionFailed:
+            in_files += declared
+            continue
+        risks = (Setting(row["name"], row["value"], server).risk(replicated=replicated) for row in rows)
+        in_files += [rules.UNSAFE_AT_START.found(f"after a restart {risk}", promise) for risk in risks if risk]
+    live = [rules.EARLY_COMMIT.found(risk, promise) for one in settings if (risk := one.risk(replicated=replicated))]
+    tables = [rules.UNLOGGED.found(seen, promise) for seen in unlogged(sql_in, leader.ip, databases)]
     # Replicas repeat the settings of roles and databases.
-    risks = dict.fromkeys(risk for one in settings if (risk := one.risk(replicated=replicated)))
-    return [*risks, *unlogged(sql_in, leader.ip, databases)], any(one.value is None for one in settings)
+    return [*dict.fromkeys(live or in_files), *tables], any(one.value is None for one in settings)
 
 
 def read_settings(sql: SqlClient, host: str, server: str = "the server") -> list[Setting]:

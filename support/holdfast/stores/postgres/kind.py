@@ -28,6 +28,9 @@ class PostgresStore(Postgres):
         """Rows into the suite's own table, each on a new connection to the Service for writes."""
         return writer.write(self.system)
 
+    def remove_own_data(self) -> str:
+        return self.own_table.remove_all()
+
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
         if traffic.leading != DIRECT and DIRECT not in traffic.run.read().rates:
             raise Unknown(

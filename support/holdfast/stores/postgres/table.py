@@ -7,6 +7,7 @@ nothing is ever written to a table that it would be sent.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -71,6 +72,9 @@ WITH gone AS (
     RETURNING 1
 ) SELECT count(*) FROM gone
 """
+_OF_ANY_RUN = "WITH gone AS (DELETE FROM {table} WHERE ledger_id ~ %s RETURNING 1) SELECT count(*) FROM gone"
+_LEDGER = r"^[\w.-]+-[0-9a-f]{6}$"
+_MADE_FOR = "SELECT coalesce(obj_description(to_regclass('holdfast.ledger'), 'pg_class'), '')"
 _FORGOTTEN_S = 10.0  # seconds; some thousand rows without an index go in far less than one
 _FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
 
@@ -128,6 +132,17 @@ class OwnTable:
     def forget_left_overs(self, dead: Collection[str]) -> int:
         """Removes rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
         return self._ask(_ORPHANED, sorted(dead))
+
+    def remove_all(self) -> str:
+        """Removes the table that any run has made, or the rows in the owner's; says which. Raises QuestionFailed."""
+        if self._schema:
+            count = self._ask(_OF_ANY_RUN, _LEDGER)
+            return f"{count} rows of {table_in(self._schema)}" if count else ""
+        ledger = str(self._sql.value(self._leader, _MADE_FOR, within=_FORGOTTEN_S))
+        if not re.fullmatch(_LEDGER, ledger):  # there is none, or no run has made it
+            return ""
+        self.forget(ledger)
+        return f"the table {table_in('')}"
 
     @property
     def _unpublished(self) -> str:

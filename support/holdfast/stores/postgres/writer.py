@@ -10,6 +10,7 @@ from holdfast.clients.sql import QuestionFailed, place_of
 from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.quota.quota import amount
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import demand_room
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
@@ -66,6 +67,7 @@ def write(system: Installation) -> Traffic:
     """Starts a writer that opens a new connection to the write Service for each row."""
     database, ledger = postgres_of(system), new_ledger(system)
     database.demand_access()
+    demand_room(database)
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     try:

@@ -9,13 +9,12 @@ from functools import cached_property
 from typing import Any, cast
 
 from holdfast.base.errors import Skipped
-from holdfast.base.matchers import ComplaintMatcher, Final
+from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
-from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.observer import recovery_budget
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
@@ -40,7 +39,7 @@ from holdfast.stores.redis.view import (
     gaps_in,
     names_pod,
 )
-from holdfast.stores.store import Leadership, Store
+from holdfast.stores.store import LOOK_S, Leadership, Store
 from holdfast.stores.way_in import WayIn
 
 SERVER = Processes(
@@ -48,9 +47,9 @@ SERVER = Processes(
     """cache() { first=$(listener); tree "${first:-$(root '(redis|valkey|keydb)-server|dragonfly')}"; }""",
 )
 _REPLICA = re.compile(r"slave\d+")
-_ALL_KEYS = 1_000_000  # far above what 32 MB can hold
+_SCANNED = 10_000  # keys in one step, which takes the server some milliseconds
+_KEYS_AT_ONCE = 500
 _HELD_S = 1.0  # a paused server does not answer at all, any other within milliseconds
-_UNWRITTEN = "cannot write its append-only file"  # the only risk that is no setting
 
 
 class Redis(Answering, Store):
@@ -162,6 +161,16 @@ class Redis(Answering, Store):
             if isinstance(error, RespError) and error.code == "NOPERM":
                 authentication.demand(self.name, master.name, "", error, proven=False, user=self.entry.user)
 
+    def remove(self, keys: Sequence[str]) -> None:
+        """Some of the suite's own, at the master. Raises Unknown without one, else as `ask_server`."""
+        master = self.leading_pod()
+        for start in range(0, len(keys), _KEYS_AT_ONCE):
+            some = keys[start : start + _KEYS_AT_ONCE]
+            try:
+                self.ask_server(master, ["DEL", *some])
+            except RespError:  # an account that may only SET lets them expire at once
+                self.ask_server(master, *(["SET", key, "", "XX", "PX", "1"] for key in some), within=LOOK_S)
+
     def setting(self, pod: Pod, name: str) -> str | None:
         """By CONFIG GET; None where that is renamed or forbidden, or does not know it."""
         with contextlib.suppress(RespError):
@@ -173,11 +182,19 @@ class Redis(Answering, Store):
         return facts_of(self.ask(host, ["INFO", "server"], port=port)[0]).get("run_id", "")
 
     def keys_of(self, pod: Pod, pattern: str) -> list[str]:
-        """Keys of one server that match a pattern. Raises Unknown when one scan does not reach the end."""
-        cursor, keys = self.ask_server(pod, ["SCAN", "0", "MATCH", pattern, "COUNT", str(_ALL_KEYS)])[0]
-        if str(cursor) != "0":
-            raise Unknown(f"{pod.name} has more than {_ALL_KEYS} keys")
-        return [str(key) for key in keys]
+        """Keys of one server that match a pattern, in steps that keep no client of the team's waiting."""
+        cursor, found = "0", list[str]()
+        while True:
+            cursor, keys = self.ask_server(pod, ["SCAN", cursor, "MATCH", pattern, "COUNT", str(_SCANNED)])[0]
+            found += map(str, keys)
+            if str(cursor) == "0":
+                return list(dict.fromkeys(found))
+
+    def remove_own_data(self) -> str:
+        """Only keys of a ledger's shape: the prefix may be a team's, too. Any that stay expire within an hour."""
+        keys = self.keys_of(self.leading_pod(), f"{self.key('')}*-{'[0-9a-f]' * 6}:*:{'[0-9]' * 6}")
+        self.remove(keys)
+        return f"{len(keys)} keys {self.key('')}*" if keys else ""
 
     @property
     def holding(self) -> int:
@@ -218,34 +235,10 @@ class Redis(Answering, Store):
         named, found = self.reached(view.servers)
         return found or ([] if named == view.master.pod.name else [f"{self.entry.way_in} leads to no master"])
 
-    def risks(self, deadline: Deadline) -> list[str]:
-        """A master that crashes restarts with what its disk has, and its replicas then sync from that."""
-        del deadline  # each query has its own timeout
-        if not (pods := self.ready_pods()):
-            raise Unknown(f"no server of {self.name} is ready to tell its settings")
-        found = []
-        fixed = self.entry.copies and not (self.entry.failover or self.entry.cluster)  # no replica is ever promoted
-        for pod in [self.leading_pod()] if fixed else pods:
-            try:
-                risk = self._risk(pod)
-                found += [(str if risk == _UNWRITTEN else Final)(f"{pod.name} {risk}")] if risk else []
-            except (ObserverError, RespError) as error:
-                self.access.judge([pod], {pod.name: self.why_silent(pod.name, pod.ip, error)})
-                raise
-        return found
-
-    def _risk(self, pod: Pod) -> str:
-        facts = facts_of(self.ask_server(pod, ["INFO", "persistence"])[0])
-        if facts.get("aof_enabled") == "1":
-            body = self.system.cluster.get("pods", pod.name, self.system.namespace)
-            if mounts_only_ephemeral(body, self.entry.container):
-                return "has its append-only file on no persistent volume: a new pod comes back empty"
-            return "" if facts.get("aof_last_write_status", "ok") == "ok" else _UNWRITTEN
-        if (save := self.setting(pod, "save")) is None:
-            return "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
-        if save:
-            return f"has snapshots only (save {save}, appendonly no): a crash loses every write since the last one"
-        return "keeps nothing on disk, neither an append-only file nor snapshots"
+    @property
+    def lost_promises(self) -> str:
+        """Those that a restart breaks if it costs data."""
+        return "RD-104, RD-105" if self.entry.failover else "RD-108"
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Falls back to CLIENT PAUSE where nothing else can stop the servers; but that leaves the cluster bus alive."""

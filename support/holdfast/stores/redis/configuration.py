@@ -1,4 +1,4 @@
-"""What the pod template of a server or a Sentinel tells of its settings, for `discover`."""
+"""What the pod template of a server or a Sentinel tells of its settings."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ from typing import Any
 
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import Workload
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json
+from holdfast.stores.redis import rules, start
 
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
 _USUAL_SILENCE_MS = 30000
 _PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)|--")
+CUT_OFF, CUT_OFF_S = "RD-110", 15  # the promise of a master that is cut off, and the seconds that it allows
 
 
 class Configuration:
@@ -22,11 +25,27 @@ class Configuration:
         self._workload, self._container, self._sentinel = workload, container, sentinel
         foreign = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
         self._sources, self._text = workload.sources(container), workload.text(container, foreign)
+        self._exact = start.directives(self._sources)
 
     def said(self, words: str) -> str:
         """What the last match of a pattern has captured; empty when there is none."""
         found = [next(filter(None, one.groups()), "") for one in re.finditer(words, self._text, re.MULTILINE)]
         return found[-1] if found else ""
+
+    def stated(self, directive: str, default: str = "") -> str:
+        """The value with which it certainly starts, or nothing. `default`: Redis's own."""
+        if self._exact is not None:
+            value = self._exact.get(directive, default)
+        else:  # a script may choose among several, or include more
+            variable = "|_AOF_ENABLED=" if directive == "appendonly" else ""
+            values = set(re.findall(rf"(?:(?<![\w.]){directive}{_SPACE}{variable})([^\s\"']+)", self._text))
+            value = values.pop() if len(values) == 1 and not re.search(r"\binclude\s", self._text) else ""
+        return value if re.fullmatch(r"[\w-]+", value) else ""
+
+    @property
+    def shows_arguments(self) -> bool:
+        """Whether the server's command line is in the manifests, and leaves `appendonly` to a file."""
+        return bool(re.search(r"(redis|valkey|keydb)-server\s+\S", self._text)) and "appendonly" not in self._text
 
     @property
     def replicates(self) -> bool:
@@ -41,20 +60,33 @@ class Configuration:
     @property
     def appends(self) -> str:
         """Whether it keeps an append-only file: yes, no, or empty when that cannot be seen."""
-        if said := self.said(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
+        if said := self.stated("appendonly", "no") or self.said(rf"(?:_AOF_ENABLED=|appendonly{_SPACE})(yes|no)\b"):
             return said
-        # A complete configuration, or a command line without one, that does not set it leaves Redis's default.
-        whole = re.search(r"^\s*save\s", self._text, re.MULTILINE) or _PLAIN_START.match(self._sources.command)
-        return "no" if whole else ""
+        return "no" if self._seems_whole and "appendonly" not in self._text else ""
 
-    def risks(self, endangered: str) -> Iterator[str]:
+    @property
+    def _seems_whole(self) -> bool:
+        """A configuration, or a command line without one, that leaves Redis's default for what it does not set."""
+        whole = re.search(r"^\s*save\s", self._text, re.MULTILINE) or _PLAIN_START.match(self._sources.command)
+        return bool(self._exact is not None or whole)
+
+    def risks(self, endangered: str) -> Iterator[Finding]:
         if self.appends == "no" and re.search(r"""\bsave(\s+(""|'')| {2}| $)""", self._text, re.MULTILINE):
-            yield f"nothing is kept on disk: a server comes back empty, and its replicas follow it ({endangered})"
+            seen = "nothing is kept on disk: a server comes back empty, and its replicas follow it"
+            yield rules.NO_AOF.found(seen, endangered)
         elif self.appends == "no":
-            yield f"there is no append-only file: a crash loses every write since the last snapshot ({endangered})"
+            seen = "there is no append-only file: a crash loses every write since the last snapshot"
+            yield rules.NO_AOF.found(seen, endangered)
         policy, most = self.said(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.said(rf"maxmemory{_SPACE}([^\s\"']+)")
         if policy.startswith(("allkeys", "volatile")) and most not in ("", "0"):
-            yield "values are thrown away when the memory is full (RD-107)"
+            yield rules.EVICTS.found("values are thrown away when the memory is full", "RD-107")
+
+    def split_risks(self) -> Iterator[Finding]:
+        """Of a server that something fails over."""
+        unset = self._seems_whole and not re.search("min-(replicas|slaves)-to-write", self._text)
+        least = self.stated("min-replicas-to-write") or ("0" if unset else "")
+        if seen := writes_alone(least, self.stated("min-replicas-max-lag")):
+            yield rules.WRITES_ALONE.found(seen, CUT_OFF)
 
     @property
     def master(self) -> str:
@@ -104,3 +136,12 @@ class Configuration:
         certificate, key = map(self._sources.file, files)
         wanted = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
         return {"certificate": certificate, "key": key} if certificate and key and wanted else True
+
+
+def writes_alone(least: str, lag: str, *, bounded: bool = True) -> str:
+    """What is wrong with these two settings, each empty if unknown. `bounded`: whether a long lag counts, too."""
+    if "0" not in (least, lag) and not (bounded and lag.isdigit() and int(lag) > CUT_OFF_S):
+        return ""
+    told = {"min-replicas-to-write": least, "min-replicas-max-lag": lag}
+    settings = ", ".join(f"{name} {value}" for name, value in told.items() if value)
+    return f"the master confirms writes without any replica ({settings})"

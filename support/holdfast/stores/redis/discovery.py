@@ -10,7 +10,10 @@ from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.proxies import Proxy, by_store, proxy_of
 from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged, nearest, port_of
+from holdfast.findings import rules as general
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json
+from holdfast.stores.redis import rules
 from holdfast.stores.redis.configuration import Configuration
 from holdfast.stores.redis.section import SentinelSection
 
@@ -18,7 +21,9 @@ _PORT, _CLUSTER_PORT, _SENTINEL_PORT = 6379, 16379, 26379
 _ENDANGERED = PromisesAtRisk(spare="RD-103", readiness="RD-102", budget="RD-102", machines="RD-103", volume="RD-105")
 _ALONE = PromisesAtRisk(spare="", readiness="RD-108", budget="", machines="", volume="RD-108")
 _TAKEOVER_S = 30.0  # seconds that RD-102 and RD-103 promise
-_NO_FAILOVER = "nothing fails it over: writes stop until its master is back (RD-102, RD-103)"
+_NO_FAILOVER = general.NO_FAILOVER.found(
+    "nothing fails it over: writes stop until its master is back", "RD-102, RD-103"
+)
 
 
 def is_redis(one: Workload) -> bool:
@@ -84,6 +89,7 @@ def _found(one: Workload, server: Json, what: str, more: Mapping[str, Any], risk
     fails_over = not more.keys().isdisjoint(("sentinel", "cluster", "failover_by"))
     lost = "RD-104, RD-105" if fails_over else "RD-108"
     risks = [*one.risks(server, _ENDANGERED if fails_over else _ALONE), *told.risks(lost), *risks]
+    risks += told.split_risks() if fails_over and "cluster" not in more else ()
     unseen = [
         *(
             []
@@ -131,7 +137,8 @@ def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> 
     watching |= told.login()
     risks = list(_quorum_risks(sentinel, quorum))
     if silent_ms >= _TAKEOVER_S * 1000:
-        risks.append(f"a silent master is missed after {silent_ms // 1000} s only (RD-102, RD-103)")
+        seen = f"a silent master is missed after {silent_ms // 1000} s only (down-after-milliseconds)"
+        risks.append(general.SLOW_FAILOVER.found(seen, "RD-102, RD-103"))
     where = "in the same pods" if sentinel is one else f"of {sentinel.name}"
     what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' * (sentinel.size > 1)} {where} watch"
     what += f"; they miss a silent master after {silent_ms / 1000:g} s" if silent_ms else ""
@@ -162,12 +169,14 @@ def _through(found: Found, proxy: Proxy) -> Found:
     )
 
 
-def _quorum_risks(sentinel: Workload, quorum: int) -> Iterator[str]:
+def _quorum_risks(sentinel: Workload, quorum: int) -> Iterator[Finding]:
     """Whether enough Sentinels remain to elect a master, also when one of them or a node is lost."""
     needed = max(quorum, sentinel.size // 2 + 1)  # the quorum finds the master away, most of them choose another one
     if needed > sentinel.size:
-        yield f"the quorum of {quorum} cannot be reached by {sentinel.size} Sentinels (RD-102, RD-103, RD-106)"
+        seen = f"the quorum of {quorum} cannot be reached by {sentinel.size} Sentinels"
+        yield rules.QUORUM.found(seen, "RD-102, RD-103, RD-106")
     elif needed == sentinel.size:
-        yield f"all {sentinel.size} Sentinels are needed: without one of them no other master is chosen (RD-106)"
+        seen = f"all {sentinel.size} Sentinels are needed: without one of them no other master is chosen"
+        yield rules.QUORUM.found(seen, "RD-106")
     else:
         yield from sentinel.crowded(sentinel.size - needed, "RD-106")

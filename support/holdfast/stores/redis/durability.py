@@ -19,6 +19,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.leaders import refuse_loss
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView
+from holdfast.stores.redis.writer import remove
 
 _PATIENCE_S = 90.0  # seconds to wait for a lost server: longer than promised, so that lateness is measured
 _LOSSES_S = 300.0  # seconds that a value lives which is to outlive every server: four losses of a minute each
@@ -150,6 +151,7 @@ class ServerLosses:
 def keep_value(world: World) -> KeptValue:
     """Writes a value to the master and waits until every server has it. Raises Broken when that does not come."""
     name = redis_of(world.installation).key(f"kept:{secrets.token_hex(4)}")  # eight digits: no two scenarios meet
+    world.register("remove the value", lambda: remove(redis_of(world.installation), [name]))
     return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
 
 

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from functools import cached_property
 
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
+from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import Cluster
@@ -14,11 +15,24 @@ from holdfast.observer.ledger import LedgerVerdict, StoredRow
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
+from holdfast.scenario.safety import demand_room
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.victim import REMOVED, Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.redis import authentication, discovery, durability, failover, outage, roles, sentinels, writer
+from holdfast.stores.redis import (
+    authentication,
+    discovery,
+    durability,
+    failover,
+    memory,
+    outage,
+    persistence,
+    roles,
+    rules,
+    sentinels,
+    writer,
+)
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.store import Kind
@@ -27,7 +41,26 @@ from holdfast.stores.store import Kind
 class RedisStore(Redis):
     """The servers with their writers, their ledger and their failover."""
 
+    answers = (*Redis.answers, rules.NO_AOF, rules.WRITES_ALONE)
+
+    def risks(self, deadline: Deadline) -> list[str]:
+        del deadline  # each query has its own timeout
+        return [*persistence.restart_risks(self)]
+
+    def split_risks(self) -> Sequence[str]:
+        return persistence.split_risks(self)
+
+    def outage_risks(self) -> Sequence[str]:
+        """None beyond `risks`: a master without its file takes the replicas' data with it."""
+        return ()
+
+    @cached_property
+    def room(self) -> Sequence[str]:
+        """In its memory, too."""
+        return [*memory.too_little(self), *super().room]
+
     def write(self) -> Traffic:
+        demand_room(self)
         return writer.write_copied(self.system)
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:

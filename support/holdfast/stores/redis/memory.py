@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
+from holdfast.findings.finding import Finding
 from holdfast.observer.observer import RespError
-from holdfast.stores.redis import authentication
+from holdfast.quota.quota import amount
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, facts_of
 
-_LIVES_S = 60  # seconds; then the key goes by itself
 _MEGABYTE = 1_000_000  # bytes that must be free: with less, the next few writes evict keys
+RESERVE = _MEGABYTE  # which the writers leave free
+_FOR_WRITERS = 2 * _MEGABYTE  # some ten thousand keys, as many as a long scenario writes
 _KEEPS_ALL = "noeviction"
 
 
@@ -37,25 +41,49 @@ class Memory:
         return f"{self.server}: {self.evicted} keys evicted, {self.used / _MEGABYTE:.1f} MB of {room}, {self.policy}"
 
 
+def too_little(redis: Redis) -> list[Finding]:
+    """The servers on which the writers' keys would evict others, or fill `maxmemory` or the container's limit."""
+    found, bodies = [], {body["metadata"]["name"]: body for body in redis.system.parts.bodies(redis.name)}
+    for pod in (pod for pod in redis.holders() if pod.ready and pod.name in bodies):
+        facts = _facts(redis, pod)
+        memory = _memory(pod, facts)
+        own = (one for one in bodies[pod.name]["spec"]["containers"] if one["name"] == redis.entry.container)
+        limit = sum(int(amount(one.get("resources", {}).get("limits", {}).get("memory", 0))) for one in own)
+        resident = int(facts.get("used_memory_rss", 0))
+        if 0 < memory.most < memory.used + RESERVE + _FOR_WRITERS:
+            found.append(f"{memory}, so new keys would {'fill it' if memory.policy == _KEEPS_ALL else 'evict others'}")
+        elif 0 < limit < resident + RESERVE + _FOR_WRITERS:
+            found.append(f"{pod.name} takes {resident / _MEGABYTE:.1f} MB of its limit of {limit / _MEGABYTE:.1f} MB")
+    return [rules.MEMORY_LOW.found(seen, "RD-107") for seen in found]
+
+
 def read_memory(redis: Redis) -> list[Memory]:
-    """Every server, after the master was given something small: only then it shows whether there is room."""
-    master, found = redis.view().master, []
+    """Every server. The master is given something small, unless that would evict a key: it may refuse it."""
+    master = redis.view().master
     if master is None:
         raise Unknown("the cache has no master that could be given anything")
-    refused = ""
+    found = [_memory(pod, _facts(redis, pod)) for pod in redis.ready_pods()]
+    refused = "" if any(one.scarce for one in found) else _refusal(redis, master.pod)
+    return [replace(one, refused=refused) if one.server == master.pod.name else one for one in found]
+
+
+def _facts(redis: Redis, pod: Pod) -> dict[str, str]:
+    return facts_of(redis.ask_server(pod, ["INFO"])[0])
+
+
+def _memory(pod: Pod, facts: Mapping[str, str]) -> Memory:
+    evicted, most, used = (int(facts.get(name, 0)) for name in ("evicted_keys", "maxmemory", "used_memory"))
+    return Memory(pod.name, evicted, facts.get("maxmemory_policy", _KEEPS_ALL), most, used)
+
+
+def _refusal(redis: Redis, master: Pod) -> str:
     try:
-        redis.ask_server(master.pod, ["SET", redis.key("room"), "x", "EX", str(_LIVES_S)])
+        redis.ask_server(master, ["SET", redis.key("room"), "x", "PX", "1"])  # gone after a millisecond
     except RespError as error:
         if error.code == "NOPERM":
-            authentication.demand(redis.name, master.pod.name, "", error, proven=False, user=redis.entry.user)
-        refused = str(error)
-    for pod in redis.ready_pods():
-        told = redis.ask_server(pod, ["INFO", "stats"], ["INFO", "memory"])
-        facts = {**facts_of(told[0]), **facts_of(told[1])}
-        evicted, most, used = (int(facts[name]) for name in ("evicted_keys", "maxmemory", "used_memory"))
-        said = refused if pod.uid == master.pod.uid else ""
-        found.append(Memory(pod.name, evicted, facts.get("maxmemory_policy", _KEEPS_ALL), most, used, said))
-    return found
+            authentication.demand(redis.name, master.name, "", error, proven=False, user=redis.entry.user)
+        return str(error)
+    return ""
 
 
 def throws_nothing_away() -> ComplaintMatcher[Sequence[Memory]]:

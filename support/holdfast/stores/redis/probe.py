@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
 import time
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from holdfast.observer.agent.probes import LedgerProbe
 from holdfast.observer.agent.resp import Login, Place, Redis, Refused, address_of, first_to_name
 from holdfast.observer.agent.result import Result
+
+NO_ROOM = 507  # the status of the last write before the writer stops for want of memory
+_LOOK_EVERY = 100  # writes between two looks at the memory: some 20 kB
 
 
 class CacheProbe(LedgerProbe):
@@ -29,8 +34,11 @@ class CacheProbe(LedgerProbe):
         self._login_of_asked = self._login if self._slot is not None else Login.of(spec.get("watcher_login", {}))
         self._prefix, self._waits = str(spec.get("prefix", "hf:")), bool(spec.get("waits", True))
         self._keeps, self._idle = bool(spec.get("keeps")), list[Redis]()  # connections, for as long as they work
+        self._reserve, self._full = int(spec.get("reserve", 0)), False  # bytes below `maxmemory` that it leaves free
 
     async def attempt(self, seq: int) -> Result:
+        if self._full:
+            return Result("unsent")
         end = asyncio.get_running_loop().time() + self.within
         try:
             async with asyncio.timeout_at(end):
@@ -38,15 +46,21 @@ class CacheProbe(LedgerProbe):
                 connection = self._idle.pop() if self._idle else await Redis.connect(host, port, self._login)
         except (OSError, EOFError, TimeoutError, Refused) as error:
             return Result("fail", f"not connected: {str(error) or 'time is over'}")
-        result = None
+        reusable = False
         try:
             result = await self._write(connection, seq, end, "" if self._host else short_name(host))
+            reusable = result.outcome != "info"
+            if self._reserve and result.outcome in ("ok", "uncopied") and (seq + 1) % _LOOK_EVERY == 0:
+                result, reusable = replace(result, end=result.end or time.monotonic()), False
+                with contextlib.suppress(OSError, EOFError, TimeoutError, Refused):  # a proxy may not pass INFO on
+                    self._full |= await self._is_full(connection, end)
+                    reusable = True
         finally:
-            if self._keeps and result and result.outcome != "info":
+            if self._keeps and reusable:
                 self._idle.append(connection)
             else:
                 connection.close()
-        return result
+        return replace(result, status=NO_ROOM) if self._full else result
 
     def close(self) -> None:
         while self._idle:
@@ -83,6 +97,12 @@ class CacheProbe(LedgerProbe):
         except (OSError, EOFError, TimeoutError) as error:
             return Result("info", str(error) or "time is over", answered_by=master)
         return Result("ok", answered_by=master) if copied else Result("uncopied", answered_by=master, end=accepted)
+
+    async def _is_full(self, connection: Redis, end: float) -> bool:
+        """Others write, too: the room that was there at the start may be gone."""
+        async with asyncio.timeout_at(end):
+            facts = dict(re.findall(r"(\w+):(\d+)", str(await connection.ask("INFO", "memory"))))
+        return 0 < int(facts.get("maxmemory", 0)) < int(facts.get("used_memory", 0)) + self._reserve
 
     async def _is_copied(self, connection: Redis) -> bool:
         try:

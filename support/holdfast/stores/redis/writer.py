@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from math import inf
 from typing import Any
 
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Unknown
-from holdfast.kube import NotFound
+from holdfast.kube import ApiError, NotFound
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.ledger import LedgerVerdict, StoredRow, compare, row_of_note
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import CACHE, LONGEST_S, Traffic, Writers, new_ledger
@@ -20,6 +22,8 @@ from holdfast.scenario.workloads import Pod
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.answering import Answering
 from holdfast.stores.redis.cluster import Redis, redis_of
+from holdfast.stores.redis.memory import RESERVE
+from holdfast.stores.redis.probe import NO_ROOM
 from holdfast.stores.redis.view import CacheView
 
 _PROBE = f"{__package__}.probe"
@@ -36,8 +40,23 @@ class CacheWriters(Writers):
         return {**super().all_titles, CACHE: "cache writes"}
 
     def warm_up(self, within: float) -> None:
-        super().warm_up(within)
-        self.fill_ledger(-inf, within)
+        try:
+            super().warm_up(within)
+            self.fill_ledger(-inf, within)
+        finally:
+            self._demand_room()
+
+    def settle(self, since: float, within: float, spent: Callable[[], bool] = bool) -> None:
+        self._demand_room()
+        super().settle(since, within, spent)
+        self._demand_room()
+
+    def _demand_room(self) -> None:
+        if any(one.status == NO_ROOM for one in self.attempts(self.leading, _BESIDE)):
+            raise Unknown(
+                "holdfast has stopped writing, since the cache's memory was about to be full\n"
+                "Remedy:    Raise its `maxmemory`, or lower most_per_second in the profile."
+            )
 
     def fill_ledger(self, since: float, within: float) -> None:
         def copied() -> int:
@@ -53,15 +72,38 @@ def write_copied(system: Installation) -> Traffic:
     view = redis.view()  # which tells at once if the suite is kept out
     if redis.entry.user and view.master:
         redis.demand_rights(view.master.pod)
-    settings = {**redis.login, **_way(redis, view), "prefix": redis.key(""), "waits": bool(redis.entry.failover)}
+    settings = {**redis.login, **_way(redis, view), **_keys(redis), "waits": bool(redis.entry.failover)}
     probe = StoreProbe(_PROBE, CACHE, system.capped(_RATE), ledger, settings)
-    return CacheWriters(system.observer.start(ProbePlan([probe], LONGEST_S)), ledger, CACHE, members=redis)
+    writers = CacheWriters(system.observer.start(ProbePlan([probe], LONGEST_S)), ledger, CACHE, members=redis)
+    # Registered before their end is, so that it runs after that, and after the cache has recovered.
+    system.clean_up(
+        "remove the keys of the writers",
+        lambda: remove(redis, [_key(redis, ledger, one) for one in writers.attempts(CACHE, _BESIDE)]),
+    )
+    return writers
+
+
+def remove(redis: Redis, keys: Sequence[str]) -> None:
+    """Where that fails they expire by themselves, so it changes no verdict."""
+    try:
+        redis.remove(keys)
+    except (ApiError, ObserverError, RespError, Unknown) as error:
+        why = str(error).splitlines()[0]
+        attach_caveat(f"Keys that begin with {redis.key('')} stay in the {redis.name} for up to an hour: {why}")
+
+
+def _keys(redis: Redis) -> dict[str, Any]:
+    return {"prefix": redis.key(""), "reserve": 0 if redis.system.profile.allow.data_loss else RESERVE}
+
+
+def _key(redis: Redis, ledger: str, attempt: Attempt) -> str:
+    return redis.key(f"{ledger}:{attempt.probe}:{attempt.seq:06d}")
 
 
 def write_beside(redis: Redis, traffic: Traffic, master: Pod) -> str:
     """A writer on the master's node that is content with its OK, as most programs are. It is not in the ledger."""
     host, rate = with_port(master.ip, redis.entry.port), redis.system.capped(_RATE)
-    settings = {**redis.login, "host": host, "prefix": redis.key(""), "waits": False, "keeps": True}
+    settings = {**redis.login, "host": host, **_keys(redis), "waits": False, "keeps": True}
     probe = StoreProbe(_PROBE, _BESIDE, rate, traffic.ledger, settings)
     traffic.titles = {**traffic.titles, _BESIDE: "writes on its node"}
     traffic.others.append(redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node))
@@ -108,7 +150,7 @@ def stored(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> 
     rows = []
     for start in range(0, len(attempts), _KEYS_AT_ONCE):
         some = attempts[start : start + _KEYS_AT_ONCE]
-        values = redis.ask_server(pod, ["MGET", *(redis.key(f"{ledger}:{one.probe}:{one.seq:06d}") for one in some)])[0]
+        values = redis.ask_server(pod, ["MGET", *(_key(redis, ledger, one) for one in some)])[0]
         found = zip(some, values, strict=True)
         rows += [row_of_note(ledger, one.probe, one.seq, value) for one, value in found if value is not None]
     return rows

@@ -7,6 +7,7 @@ from typing import Any
 
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import Found, Workload
+from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Name
@@ -77,15 +78,17 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
         "account": {"secret": f"{secret}/password", "user": user, "database": database},
     }
     live = settings_of(body, one.pods)
-    if one.size > 1 and (not live[MODE] or discovery.confirms_early(spec.get("postgresql") or {})):
+    if one.size > 1 and not live[MODE]:
         risks.append(discovery.ASYNCHRONOUS)
+    elif one.size > 1 and discovery.confirms_early(spec.get("postgresql") or {}):
+        risks.append(discovery.EARLY_COMMIT)
     timing = timing_of(live, Clients())
     if timing.paused:
         risks.append(discovery.PAUSED)
     elif cause := timing.restart().cause(discovery.TAKEOVER_S):
-        risks.append(f"{cause} (PG-102, PG-103)")
+        risks.append(rules.SLOW_FAILOVER.found(cause, "PG-102, PG-103"))
     elif cause := timing.takeover().cause(discovery.TAKEOVER_S):
-        risks.append(f"{cause} (PG-103)")
+        risks.append(rules.SLOW_FAILOVER.found(cause, "PG-103"))
     return discovery.described(one, server, "which CloudNativePG fails over", entry, risks, account=account)
 
 

@@ -12,6 +12,7 @@ from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import Found, Workload, merged
 from holdfast.faults.scripts import Processes
+from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.scenario.installation import Clients
 from holdfast.stores.postgres import discovery
@@ -95,9 +96,12 @@ def _risks_of(size: int, settings: Mapping[str, Any]) -> Iterator[str]:
     if size > 1:
         live, server = failover_settings(settings, Clients()), settings.get("postgresql") or {}
         copied = live.synchronous_mode or (server.get("parameters") or {}).get("synchronous_standby_names")
-        if not copied or discovery.confirms_early(server):
+        if not copied:
             yield discovery.ASYNCHRONOUS
-        yield from (f"{cause} (PG-103, PG-108)" for cause in live.blame(discovery.TAKEOVER_S) if not live.paused)
+        elif discovery.confirms_early(server):
+            yield discovery.EARLY_COMMIT
+        slow = [] if live.paused else live.blame(discovery.TAKEOVER_S)
+        yield from (rules.SLOW_FAILOVER.found(cause, "PG-103, PG-108") for cause in slow)
 
 
 def _role(one: Workload) -> dict[str, str]:

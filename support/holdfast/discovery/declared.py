@@ -1,0 +1,31 @@
+"""The findings of a namespace's manifests, by the names that a profile gives its entries."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from holdfast.discovery.discover import described
+from holdfast.discovery.namespace import Namespace
+from holdfast.discovery.workload import Found, workloads
+from holdfast.findings.finding import Finding
+from holdfast.profiles import Profile
+
+
+def declared_in(around: Namespace, profile: Profile) -> dict[str, list[Finding]]:
+    """What `holdfast discover` finds, of each workload, store and website that the profile names."""
+    found = described(around, workloads(around))
+    by_workload = {name: one.findings for one in found for its in one.covers[:1] for name in its.names}
+    by_url = {(one.entry["url"], one.entry.get("page", "/")): one.findings for one in found if one.section == "web"}
+    of_entries = {name: by_workload.get(entry.name, []) for name, entry in profile.entries.items()}
+    companions = {its for name, store in profile.stores.items() for its in store.companions(name)}
+    of_sites = {name: by_url.get((site.url, site.page), []) for name, site in profile.web.items()}
+    return {
+        name: [*of_entries.get(name, ()), *of_sites.get(name, ())]
+        for name in (*of_entries, *of_sites)
+        if name not in companions  # what is wrong with them is told of their store
+    }
+
+
+def declared_of(found: Sequence[Found], workload: str) -> list[Finding]:
+    """Those of the store that this workload belongs to."""
+    return [finding for one in found if one.covers and workload in one.covers[0].names for finding in one.findings]

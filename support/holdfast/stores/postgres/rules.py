@@ -1,0 +1,23 @@
+"""The kinds of finding of a PostgreSQL."""
+
+from __future__ import annotations
+
+from holdfast.findings.finding import Rule, Stops
+
+_DURABLE = "Set `fsync = on` and `synchronous_commit = on`"
+
+ASYNCHRONOUS = Rule(
+    "postgres-async-replicas",
+    "Make a replica synchronous: by its manager's `synchronous_mode` or `spec.postgresql.synchronous`, else by "
+    "`synchronous_standby_names`.",
+    Stops.PRIMARY,
+)
+EARLY_COMMIT = Rule("postgres-early-commit", f"{_DURABLE}, for the server and every database and role.", Stops.PRIMARY)
+UNSAFE_AT_START = Rule(
+    "postgres-unsafe-at-start", "Correct its configuration files: a restart reads them anew.", Stops.PRIMARY
+)
+NO_VOLUME = Rule("postgres-not-on-volume", "Put `PGDATA` on a PersistentVolumeClaim.", Stops.PRIMARY)
+UNLOGGED = Rule("postgres-unlogged-tables", "Run `ALTER TABLE ... SET LOGGED` for each.", Stops.PRIMARY)
+WRITES_REACH_REPLICAS = Rule(
+    "postgres-writes-reach-replicas", "Name a Service that selects only the primary as the first `service`."
+)

@@ -1,0 +1,154 @@
+"""A real Redis beside its manifests: where they differ the worse counts, and every reader has the same findings."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import Broken, Deadline
+from holdfast.faults.crashes import PodsKilled
+from holdfast.faults.node_agent.effects import PodsCutOff, both_ways
+from holdfast.findings.finding import Stops
+from holdfast.kube.execution import ExecResult
+from holdfast.scenario import safety
+from holdfast.stores import leaders
+from support.tests.controls.control import fake
+from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, until
+from support.tests.stores.redis_lab import Servers, namespace
+
+ONLY = ADDRESSES[0]
+DIRECT = {"command": ["redis-server", "/conf/redis.conf"]}
+SCRIPT = {"command": ["sh", "-c", "exec redis-server /conf/redis.conf"]}
+
+
+def declare(cluster: Namespace, container: dict[str, Any], files: dict[str, str] | None) -> None:
+    """Gives the template a command and a mounted ConfigMap; without files, a Secret."""
+    spec = cluster.objects["statefulsets", SPACE, "redis"]["spec"]["template"]["spec"]
+    spec["containers"] = [{"name": "redis", **container, "volumeMounts": [{"name": "conf", "mountPath": "/conf"}]}]
+    source = {"secret": {"secretName": "conf"}} if files is None else {"configMap": {"name": "conf"}}
+    spec["volumes"] = [{"name": "conf", **source}]
+    cluster.put("configmaps", {"metadata": {"name": "conf"}, "data": files or {}}, SPACE)
+
+
+def alone(servers: Servers, container: dict[str, Any], files: dict[str, str] | None, *, later: bool) -> Any:
+    """A server that appends: from its start, or `later`, by CONFIG SET."""
+    servers.replicate("" if later else "appendonly yes", [ONLY])
+    if later:
+        servers.do(ONLY, "CONFIG", "SET", "appendonly", "yes")
+        until(lambda: "aof_last_rewrite_time_sec:-1" not in servers.do(ONLY, "INFO"), "the file is written")
+    cluster = namespace([ONLY])
+    declare(cluster, container, files)
+    cluster.answer = lambda _, words: ExecResult(Path(words[1]).read_text() if words[0] == "cat" else "", "", 0)
+    return servers.within(cluster)
+
+
+def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
+    return [one.rule.code for one in world.installation.cache.findings(Deadline(10), only)]
+
+
+@pytest.mark.parametrize(
+    ("container", "files", "later"),
+    [
+        (DIRECT, {"redis.conf": "save 900 1\nsave 300 10"}, True),  # as an operator writes it
+        (DIRECT, {"redis.conf": "port 6379"}, False),  # the line was taken out since the start
+        (DIRECT, {"redis.conf": "appendonly yes\ninclude /conf/more", "more": "APPENDONLY no"}, False),
+        ({"command": ["redis-server", "/conf/redis.conf", "--appendonly no"]}, {"redis.conf": "appendonly yes"}, True),
+        (SCRIPT, {"redis.conf": "appendonly no"}, False),
+        (SCRIPT, {"redis.conf": "save 900 1"}, True),
+        (DIRECT, None, True),  # the file is read in the container
+    ],
+)
+def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
+    servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
+) -> None:
+    world = alone(servers, container, files, later=later)
+    assert codes(world) == ["redis-aof-off-at-start"]
+    with pytest.raises(Broken, match=r"(?s)starts without it.*Remedy: +\[redis-aof-off-at-start\].*--tags @RD-108"):
+        leaders.demand_safe_settings(world, world.installation.cache)
+    with pytest.raises(Refusal, match="starts without it"):
+        leaders.refuse_loss(world, world.installation.cache)
+
+
+@pytest.mark.parametrize(
+    ("container", "files", "later"),
+    [
+        (DIRECT, {"redis.conf": "appendonly yes", "unused.conf": "appendonly no"}, True),
+        (DIRECT, {"redis.conf": "appendonly no\ninclude /secret/more.conf"}, False),
+        (SCRIPT, {"redis.conf": "save 900 1"}, False),  # it has started with the file, so something unseen says so
+        (SCRIPT, {"master.conf": "appendonly yes", "replica.conf": "appendonly no"}, False),
+        ({"command": ["redis-server", "--appendonly", "$(AOF)"], "env": [{"name": "AOF", "value": "yes"}]}, {}, True),
+        (DIRECT, None, False),
+    ],
+)
+def test_a_guess_from_the_manifests_is_no_ground_for_red(
+    servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
+) -> None:
+    assert codes(alone(servers, container, files, later=later)) == []
+
+
+def test_a_restart_that_would_evict_is_a_loss(servers: Servers) -> None:
+    file = "appendonly yes\nmaxmemory 500kb\nmaxmemory-policy allkeys-lru"
+    assert codes(alone(servers, DIRECT, {"redis.conf": file}, later=False)) == ["redis-evicts-at-start"]
+
+
+def test_a_claim_beside_the_data_directory_does_not_keep_the_file(servers: Servers) -> None:
+    world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
+    (container,) = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
+    container["volumeMounts"][0]["mountPath"] = "/elsewhere"
+    assert codes(world) == ["redis-aof-not-on-volume"]
+
+
+def watched(servers: Servers, settings: str, *tags: str) -> Any:
+    servers.replicate(settings)
+    servers.watch()
+    world = servers.scenario()
+    world.tags = frozenset(tags)
+    until(lambda: world.installation.cache.leading() == "redis-0", "the Sentinels name the master")
+    return world
+
+
+def cut(pod: str, *clients: str) -> PodsCutOff:
+    return PodsCutOff(fake(), SPACE, [pod], 60, "cut off", [*both_ways(0, addresses=list(clients)), *both_ways(1)])
+
+
+def harmless(world: Any, fault: Any) -> None:
+    safety.demand_harmless(world, fault, [], "nothing was stopped")
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        "",
+        "min-replicas-to-write 1\nmin-replicas-max-lag 0",
+        "min-replicas-to-write 1\nmin-replicas-max-lag 600",
+        'rename-command CONFIG ""',
+    ],
+)
+def test_a_master_that_would_confirm_alone_breaks_that_promise_without_the_cut(servers: Servers, settings: str) -> None:
+    world = watched(servers, f"appendonly yes\n{settings}", "RD-110")
+    with pytest.raises(Broken, match=r"(?s)^Confirmed data would be lost.*nothing was stopped.*without any replica"):
+        harmless(world, cut("redis-0", "10.0.0.9"))
+    for other in (PodsKilled(SPACE, ["redis-0"]), cut("redis-1", "10.0.0.9"), cut("redis-0")):
+        harmless(world, other)
+    leaders.demand_safe_settings(world, world.installation.cache)  # the smoke test stays green
+
+
+@pytest.mark.parametrize("more", ["", 'rename-command CONFIG ""'])
+def test_a_master_that_needs_a_replica_may_be_cut_off(servers: Servers, more: str) -> None:
+    world = watched(servers, f"appendonly yes\nmin-replicas-to-write 1\n{more}", "RD-110")
+    assert codes(world, Stops.PARTITION) == []
+
+
+def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(servers: Servers) -> None:
+    world = watched(servers, "", "WB-113")
+    drain = fake(kind="node-drained", namespace=SPACE, pods=["redis-0"], machine="one", seconds=60, target="one")
+    with pytest.raises(Refusal, match=r"(?s)redis-no-aof.*data_loss"):
+        harmless(world, drain)
+    drain.pods = ["redis-1"]
+    harmless(world, drain)
+    system = world.installation
+    system.profile = system.profile.model_copy(update={"allow": fake(data_loss="a test")})
+    harmless(world, cut("redis-0", "10.0.0.9"))

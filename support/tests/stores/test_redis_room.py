@@ -1,0 +1,95 @@
+"""A real Redis with a team's keys: holdfast's writers evict none of them, fill nothing, and take their own away."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.stores.redis.answering import facts_of
+from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, write
+from support.tests.stores.redis_lab import Servers, namespace
+
+ONLY = ADDRESSES[0]
+
+
+def crowded(servers: Servers, free: int, policy: str = "allkeys-lru") -> Any:
+    """A scenario over one server that has 2,000 keys of a team, and so many bytes left."""
+    servers.replicate("appendonly yes\nenable-debug-command yes", [ONLY])
+    servers.do(ONLY, "DEBUG", "POPULATE", "2000", "team", "500")
+    leave(servers, free, policy)
+    return servers.within(namespace([ONLY]))
+
+
+def leave(servers: Servers, free: int, policy: str = "allkeys-lru") -> None:
+    used = int(facts_of(servers.do(ONLY, "INFO", "memory"))["used_memory"])
+    servers.do(ONLY, "CONFIG", "SET", "maxmemory", str(used + free), "maxmemory-policy", policy)
+
+
+def keys(servers: Servers) -> tuple[int, int]:
+    """The team's, and holdfast's."""
+    return len(servers.do(ONLY, "KEYS", "team:*")), len(servers.do(ONLY, "KEYS", "hf:*"))
+
+
+@pytest.mark.parametrize("policy", ["allkeys-lru", "volatile-ttl", "noeviction"])
+def test_nothing_is_written_where_the_room_is_scarce(servers: Servers, policy: str) -> None:
+    cache = crowded(servers, 300_000, policy).installation.cache
+    with pytest.raises(Refusal, match=r"(?s)Nothing was written.*\[redis-memory-low\].*data_loss") as refused:
+        cache.write()
+    assert (refused.value.exit_code, keys(servers)) == (ExitCode.UNSAFE_TARGET, (2000, 0))
+    assert "redis-memory-low" in [one.rule.code for one in cache.findings(Deadline(10))]
+
+
+def test_the_limit_of_the_container_counts_as_well(servers: Servers) -> None:
+    system = crowded(servers, 10**9).installation
+    resident = facts_of(servers.do(ONLY, "INFO", "memory"))["used_memory_rss"]
+    (container,) = system.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
+    container["resources"] = {"limits": {"memory": resident}}
+    with pytest.raises(Refusal, match="MB of its limit"):
+        system.cache.write()
+
+
+def test_with_consent_it_is_written_all_the_same(servers: Servers) -> None:
+    system = crowded(servers, 300_000).installation
+    allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
+    system.profile = system.profile.model_copy(update={"allow": allowed})
+    assert write(system.cache.write())[0] == "ok"
+
+
+def test_the_look_at_the_memory_writes_nothing_that_would_evict(servers: Servers) -> None:
+    cache = crowded(servers, 300_000).installation.cache
+    assert "evicted soon" in "".join(throws_nothing_away().complaints(read_memory(cache)))
+    assert "cmdstat_set" not in servers.do(ONLY, "INFO", "commandstats")
+
+
+def test_the_writer_stops_when_others_have_used_up_the_room(servers: Servers) -> None:
+    traffic = crowded(servers, 10**7).installation.cache.write()
+    leave(servers, 900_000)
+    outcomes = [write(traffic)[0] for _ in range(110)]
+    assert (outcomes.count("ok"), outcomes[-1], keys(servers)) == (100, "unsent", (2000, 100))
+    with pytest.raises(Unknown, match="has stopped writing"):
+        traffic.settle(0.0, 1.0)
+
+
+@pytest.mark.parametrize("commands", ["+@all", "+@all -del -unlink"])
+def test_the_keys_are_removed_with_the_scenario(servers: Servers, tmp_path: Path, commands: str) -> None:
+    crowded(servers, 10**7)
+    servers.do(ONLY, "ACL", "SETUSER", "suite", "on", f">{PASSWORD}", "~hf:*", *commands.split())
+    world = servers.within(namespace([ONLY]), user="suite")
+    traffic = world.installation.cache.write()
+    assert ([write(traffic)[0] for _ in range(5)], keys(servers)) == (["ok"] * 5, (2000, 5))
+    assert not any(one.error for one in world.clean_ups.run())
+    servers.do(ONLY, "DEBUG", "SLEEP", "0.01")  # longer than the millisecond that they are left to live
+    assert keys(servers) == (2000, 0)
+
+
+def test_what_a_killed_run_has_left_is_told_from_the_teams_keys_under_the_same_prefix(servers: Servers) -> None:
+    cache = crowded(servers, 10**7).installation.cache
+    servers.do(ONLY, "DEBUG", "POPULATE", "25000", "hf")
+    traffic = cache.write()
+    assert [write(traffic)[0] for _ in range(3)] == ["ok"] * 3
+    assert (cache.remove_own_data(), keys(servers)) == ("3 keys hf:*", (2000, 25000))
