@@ -33,6 +33,7 @@ from holdfast.scenario.recovery import (
     read_strength,
     sizes,
 )
+from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 
@@ -71,6 +72,7 @@ class Injector:
         """
         (self.world.things.find(Announced) or Announced()).demand(fault, self.system)
         safety.demand_harmless(self.world, fault, hit, nothing_stopped(self.world))
+        runs = guard_of(self.world).admit(runs)
         self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
         self.restarts.explained |= {pod.name for pod in hit}
         # On top of everything that the scenario has registered so far: first the faults end, then full strength is
@@ -167,7 +169,7 @@ def warm_up(world: World) -> None:
     the fault spoils the verdict.
     """
     injector(world)
-    world.traffic.warm_up(world.suite.limits.warm_up)
+    guard_of(world).warm_up()
 
 
 def _await_departures(world: World) -> None:
