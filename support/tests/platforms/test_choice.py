@@ -30,6 +30,7 @@ from holdfast.kube.kubeconfig import read
 from holdfast.profiles import files, load_profile
 from holdfast.report import folders
 from holdfast.runner import lifecycle, provision, run
+from holdfast.runner.reading import selection
 from support.tests.running.test_parallel import PARALLEL, behave, project
 
 
@@ -136,6 +137,8 @@ WAYS = {
 
 
 _READ_ONCE = cache(files.read)  # a profile is long
+# These parse every shipped feature anew in each working directory.
+_CHECKED_ONCE, _FOLDERS_ONCE = cache(selection.refuse_mistakes), cache(run._folders)
 
 
 def _behave() -> int:
@@ -180,6 +183,8 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(profiles, "read", _READ_ONCE)
+    monkeypatch.setattr(selection, "refuse_mistakes", lambda words: _CHECKED_ONCE(tuple(words)))
+    monkeypatch.setattr(run, "_folders", lambda words: _FOLDERS_ONCE(tuple(words)))
     monkeypatch.setattr(run, "behave", _child)
     monkeypatch.setattr(run.report, "install", lambda: None)
     monkeypatch.setattr(folders, "new_run_dir", lambda _: home)

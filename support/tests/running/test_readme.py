@@ -28,6 +28,7 @@ from holdfast.profiles import load_profile
 from holdfast.runner.tags import refuse_unknown_tags
 from holdfast.scenario.incident import BACK
 from support.tests import profile_reference
+from support.tests.patience import HUNG_S
 
 ROOT = project_dir()
 DOCS = ROOT / "support" / "docs"
@@ -196,7 +197,7 @@ def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(t
     own.parent.mkdir(parents=True)
     own.symlink_to("/bin/echo")
     variables = {"PATH": f"{script.parent}:/usr/bin:/bin", "XDG_DATA_HOME": str(tmp_path)}
-    assert subprocess.check_output([script, "sync"], env=variables, timeout=10) == b"sync\n"
+    assert subprocess.check_output([script, "sync"], env=variables, timeout=HUNG_S) == b"sync\n"
 
 
 def test_the_workflow_runs_every_system_with_words_that_the_command_knows() -> None:
