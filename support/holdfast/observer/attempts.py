@@ -90,6 +90,7 @@ class Journal:
         self.marks: dict[str, float] = {}
         self.end_reason = ""  # empty while the run goes on
         self.steady_since = float("-inf")  # attempts that began earlier say nothing of a fault: they warmed up
+        self.unguarded: Sequence[str] = ()  # see ProbePlan
         self.braked: Braked | None = None
         self.read_marks: set[str] = set()  # those among the lines: whatever had ended before them has been read
         self._last = 0.0
@@ -105,6 +106,7 @@ class Journal:
     def _take(self, event: str, told: dict[str, Any]) -> None:
         if event == "begin":
             self.begin, self.rates = told["at"], told["rates"]
+            self.unguarded = told.get("unguarded", ())
         elif event == "mark":
             self.marks[told["name"]] = told["at"]
             self.read_marks.add(told["name"])

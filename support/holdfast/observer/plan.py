@@ -128,8 +128,10 @@ class ProbePlan:
     left: Sequence[Spec] = field(default=(), repr=False)  # what removes their traces when the suite has died
     uneven: bool = False  # whether the pauses between attempts vary at random, around the same mean
     yields: bool = False  # whether HTTP 429 slows the run down, and counts as no attempt
+    # Probes whose failure is a finding, such as a revoked key that works: it neither ends the run nor refuses a fault.
+    unguarded: Sequence[str] = ()
 
     def body(self, run: str) -> Spec:
         probes = [probe.spec() for probe in self.probes]
-        how = {"uneven": self.uneven, "yields": self.yields}
+        how = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded)}
         return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left), **how}

@@ -172,7 +172,8 @@ class Traffic:
             shift = other.to_suite_time(0.0) - self.run.to_suite_time(0.0)
             found += [one.moved(shift) for one in other.journal.attempts()]
         ended = (one for one in found if one.start >= self.run.journal.steady_since and one.outcome != "open")
-        return [one for one in ended if not self.noticed(one).ok]
+        unguarded = {name for run in self.runs for name in run.journal.unguarded}
+        return [one for one in ended if not self.noticed(one).ok and one.probe not in unguarded]
 
     def _keeps_failing(self) -> bool:
         if any(run.journal.braked for run in self.runs):

@@ -106,11 +106,16 @@ class TrafficGuard:
         self._demand_well()
         self._pass()
 
-    def demand_going(self) -> None:
-        """Raises Refusal if the observer has ended the traffic."""
+    def braked(self) -> Braked | None:
+        """Why the observer has ended the traffic; None while it goes on."""
         with contextlib.suppress(ObserverError):  # whoever needs the journal says so
             self._read()
-        self._demand_unbraked()
+        return next(filter(None, (run.journal.braked for run in self._runs)), None)
+
+    def demand_going(self) -> None:
+        """Raises Refusal if the observer has ended the traffic."""
+        if self.braked():
+            self._demand_unbraked()
 
     @property
     def _guarded(self) -> Traffic | None:

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.observer.attempts import Braked
 from holdfast.report.attach import attach_table
 from holdfast.scenario import traffic
 from holdfast.scenario.incident import wait_until
@@ -42,7 +43,10 @@ class Endurance:
 
 
 def watch(world: World, doing: str, seconds: float) -> Endurance:
-    """Runs this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown when that is too long."""
+    """Runs this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown when that is too long.
+
+    When most of it fails it is ended: Refusal in the first tenth of the time, Broken later.
+    """
     if seconds > _LONGEST_S:
         raise Unknown(
             f"the traffic runs for {_LONGEST_S / 60:g} minutes at most: repeat the scenario for a longer soak test"
@@ -55,8 +59,14 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     world.things.put(Taken(customers.run.mark("watched"), needed))
     guard_of(world).arm()  # that mark is no fault's
     _go_on(world, begun + _SETTLED * seconds)
+    guard_of(world).demand_going()
     early = _read(system)
-    _go_on(world, begun + seconds)
+    if braked := _go_on(world, begun + seconds):  # no overload: it had borne this rate until then
+        guard_of(world).let_fail()
+        raise Broken(
+            f"The system stopped serving after {SYSTEM_CLOCK.now() - begun:.0f} s of a load that it had borne at first."
+            f"\nSeen:      {braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
+        )
     seen = Endurance(early, _read(system))
     rows = [
         (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _resources(seen)
@@ -65,11 +75,11 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     return seen
 
 
-def _go_on(world: World, until: float) -> None:
-    """Raises Refusal as soon as the observer has ended the traffic."""
-    while (now := SYSTEM_CLOCK.now()) < until:
-        guard_of(world).demand_going()
+def _go_on(world: World, until: float) -> Braked | None:
+    """Waits for that moment, or until the observer has ended the traffic."""
+    while not (braked := guard_of(world).braked()) and (now := SYSTEM_CLOCK.now()) < until:
         wait_until(world, min(until, now + _LOOK_S), "The customers do not go on")
+    return braked
 
 
 def _read(system: Installation) -> MetricsByPod:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from math import inf
 from typing import Any
@@ -38,7 +38,8 @@ class _Probe:
 class Brake:
     """Sees the steady attempts of one run. `waits`: by probe, the seconds for which an attempt may wait on purpose."""
 
-    def __init__(self, waits: Mapping[str, float]) -> None:
+    def __init__(self, waits: Mapping[str, float], unguarded: Collection[str] = ()) -> None:
+        self._unguarded = unguarded
         self._probes = {name: _Probe(one) for name, one in waits.items()}
 
     def begun(self, probe: str, seq: int, now: float) -> None:
@@ -68,7 +69,8 @@ class Brake:
                 seen.ticks.append((seen.good, seen.bad))
                 seen.good, seen.bad = 0, Counter()
             good, bad = sum(one for one, _ in seen.ticks), sum((one for _, one in seen.ticks), Counter[str]())
-            if len(seen.ticks) == _TICKS and all(one for _, one in seen.ticks) and bad.total() > good:
+            lasting = len(seen.ticks) == _TICKS and all(one for _, one in seen.ticks)
+            if lasting and bad.total() > good and name not in self._unguarded:
                 counts = {"failed": bad.total(), "of": bad.total() + good, "error": bad.most_common(1)[0][0]}
                 return {"probe": name, **counts, "well_at_first": all(seen.first), "ever_served": seen.quickest < inf}
         return None

@@ -53,7 +53,8 @@ class Run:
         self._pace = Pace(sum(probe.rate for probe in self._probes))
         self._numbers = {probe.name: itertools.count() for probe in self._probes}
         self._stop = asyncio.Event()
-        self._brake = Brake({spec["name"]: _waits(spec) for spec in plan["probes"]})
+        self._unguarded = list(plan.get("unguarded", ()))
+        self._brake = Brake({spec["name"]: _waits(spec) for spec in plan["probes"]}, self._unguarded)
         self._armed = self._braked = False
         self._attempts: set[asyncio.Task[bool]] = set()
 
@@ -100,7 +101,8 @@ class Run:
             self._end(f"a probe could not be prepared: {error}")
             return
         begin = now()
-        self._journal.write("begin", at=begin, deadline=begin + self._seconds, rates=self._rates())
+        told = {"rates": self._rates(), "unguarded": self._unguarded}
+        self._journal.write("begin", at=begin, deadline=begin + self._seconds, **told)
         spacing = [1 / probe.rate / len(self._probes) * place for place, probe in enumerate(self._probes)]
         pacers = [self._steady(probe, begin + first) for probe, first in zip(self._probes, spacing, strict=True)]
         stopper = asyncio.get_running_loop().call_later(self._seconds, self._stop.set)

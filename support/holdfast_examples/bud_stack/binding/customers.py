@@ -82,7 +82,7 @@ def _profiles(system: BudStack, rate: float = _RATE) -> HttpProbe:
 def _come(system: BudStack, probes: Sequence[ProbeSpec], ledger: str = "", **more: Any) -> Customers:
     """The first of them leads; all count but those who are to be refused."""
     counted = {one.name: "all" for one in probes if one.name not in _CLOSED} if len(probes) > 1 else {}
-    run = system.observer.start(ProbePlan(probes, LONGEST_S))
+    run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_CLOSED)))
     return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=counted, written="projects", **_NEEDED, **more)
 
 

@@ -162,6 +162,16 @@ def test_no_fault_after_a_failure_of_a_probe_beside_the_leading_one(site):
     assert "nothing was broken" in refused(site, world, rollout.release)
 
 
+def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the_fault(site, monkeypatch):
+    monkeypatch.setattr(runs, "TICK_S", 0.1)
+    site.status = lambda probe, _: 500 if probe == "beside" else 200
+    world, probe = site.world(), HttpProbe("beside", 50, [f"http://127.0.0.1:{site.port}/"])
+    plan = ProbePlan([replace(probe, name="looks"), probe], WITHIN_S, unguarded=["beside"])
+    traffic.begin(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
+    rollout.release(world)
+    assert site.broken()
+
+
 def test_a_fault_without_a_warm_up_or_marks_is_refused_too(site):
     site.status = lambda _, seq: 500 if seq % 4 == 0 else 200
 
@@ -233,3 +243,19 @@ def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch)
     site.status = lambda *_: 503 if world.things.find(replacement.Taken) else 200
     with pytest.raises(TrafficFails, match=r"Under holdfast's own traffic .* began to fail.* most_per_second"):
         endurance.watch(world, "looking at pages", 600)
+
+
+def test_a_website_that_goes_down_after_it_has_borne_the_load_has_not_lasted(site, monkeypatch):
+    def read(_):
+        site.status = lambda *_: 503
+        return {}
+
+    monkeypatch.setattr(endurance, "_LOOK_S", 0.1)
+    monkeypatch.setattr(endurance, "_SETTLED", 0.0)
+    monkeypatch.setattr(endurance, "_read", read)
+    world = site.world()
+    with pytest.raises(Broken, match="stopped serving after") as caught:
+        endurance.watch(world, "looking at pages", 600)
+    lifecycle.judge_traffic(world, step := fake(exception=caught.value))
+    assert step.exception is caught.value
+    until(lambda: not site.home.runs.running)
