@@ -27,6 +27,7 @@ from holdfast.scenario.suite import Once
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from support.tests.controls.control import fake
+from support.tests.fakes.config_maps import ConfigMaps
 
 Json = dict[str, Any]
 # Makes of a question's answer what a deployment without the example's doors would give.
@@ -80,6 +81,7 @@ class NearSystem:
         """A scenario's world."""
         observer = Routed(self.ports, without)
         cluster = fake(
+            unrecorded=ConfigMaps,
             now=lambda: datetime.now(UTC),
             get=lambda *_: {"data": self.settings},
             logs=lambda _, pod, *__, **___: self.programs[pod].log(),
