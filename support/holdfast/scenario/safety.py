@@ -18,7 +18,7 @@ from holdfast.scenario.world import World
 
 LOOK_S = 10.0  # seconds to query all members
 _NEXT_LOOK_S = 0.5
-_CONSENT = 'Where the data is for tests only, say so in the profile: allow: {data_loss: "..."}'
+_CONSENT = 'Or, where the data is for tests only, say so in the profile: allow: {data_loss: "..."}'
 # Kinds of fault. Any other counts as one that ends a process but keeps its pod.
 _GENTLE = {RUSH, "calls-disturbed", "database-switchover"}
 _SILENCING = {
@@ -62,7 +62,7 @@ def refusal(world: World, store: Workload, found: Sequence[Finding], spared: str
     `spared`: what was left undone, such as "nothing was stopped".
     """
     stop, seen = found[0].rule.stops, "; ".join(found)
-    remedy = " ".join([*fixes(found), *([] if stop is Stops.FAULTS else [f"- {_CONSENT}"])])
+    remedy = " ".join([*fixes(found), *([] if stop is Stops.FAULTS else [_CONSENT])])
     foretold = _FORETOLD[stop].format(store.name)
     own = any(promise in (world.tags or ()) for one in found for promise in one.promises)
     if own and stop in (Stops.PARTITION, Stops.OUTAGE):
@@ -75,7 +75,7 @@ def demand_room(store: Workload) -> None:
     if not store.system.profile.allow.data_loss and (found := store.findings(Deadline(LOOK_S), Stops.WRITES)):
         raise unsafe_target(
             f"The {store.name} has too little room for holdfast's test data: {'; '.join(found)}.",
-            f"Nothing was written. {' '.join(fixes(found))} - {_CONSENT}",
+            f"Nothing was written. {' '.join(fixes(found))} {_CONSENT}",
         )
 
 
