@@ -70,6 +70,12 @@ def _halt(_: argparse.Namespace) -> int:
     return profile_commands.halt(print, Steps().say)
 
 
+def _uninstall(options: argparse.Namespace) -> int:
+    from holdfast.runner.uninstall.command import command
+
+    return command(print, dry_run=options.dry_run)
+
+
 def _rights(options: argparse.Namespace) -> int:
     from holdfast.runner.rights_command import print_rights
 
@@ -216,7 +222,14 @@ def _parser() -> argparse.ArgumentParser:
     down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
     load = command("load", "import container images into the nodes of the embedded cluster", cluster_commands.load)
     load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
-    command("status", "show the cluster, its nodes, the deployed examples and active faults", cluster_commands.status)
+    command(
+        "status", "show the cluster, its nodes, the deployed examples and active faults", cluster_commands.status
+    ).add_argument(
+        "--forget",
+        metavar="PREFIX",
+        default="",
+        help="stop naming the test data with this prefix, or `all`, once you have removed it",
+    )
     command("doctor", "check this host's prerequisites, with a remedy for each missing one", cluster_commands.doctor)
     # No word begins with this character, so that none is taken for an option of ours: all of them are kubectl's.
     kubectl = commands.add_parser("kubectl", help="run kubectl in the cluster", prefix_chars="\0", add_help=False)
@@ -254,6 +267,11 @@ def _parser() -> argparse.ArgumentParser:
         "Harmless ones are tried together. Arguments for behave, such as a folder of features, choose scenarios",
     )
     command("halt", "revert every fault now", _halt)
+    command(
+        "uninstall",
+        "revert the profile's faults and remove its objects; shared ones if nobody else uses them",
+        _uninstall,
+    ).add_argument("--dry-run", action="store_true", help="only say what would be removed")
     granted = command("rights", "print the RBAC manifests that the suite needs, for `kubectl apply -f -`", _rights)
     granted.add_argument(
         "use",

@@ -108,13 +108,15 @@ class Instance:
 
 
 def installed(cluster: Cluster, kind: str, role: str) -> list[Json]:
-    """Every version of a workload; for an account that may not list them, those that have pods."""
+    """Every version of a workload; for an account that may not list them, those with pods that it may read."""
     chosen = f"{ROLE}={role},{INSTANCE}"
     try:
         return cluster.list(kind, NAMESPACE, chosen)
     except Forbidden:
         names = {pod["metadata"]["labels"][INSTANCE] for pod in cluster.list("pods", NAMESPACE, chosen)}
+    with contextlib.suppress(Forbidden):
         return [found for name in sorted(names) if (found := Instance(cluster, kind, name).read())]
+    return []
 
 
 def users_of(body: Json) -> dict[str, list[str]]:

@@ -42,9 +42,7 @@ def team(api: Nodes, name: str, *nodes: str) -> Profile:
     for node in nodes:
         api.put("pods", f"app-{node}", name, metadata={"labels": {"app": "a"}}, spec={"nodeName": node}, status=READY)
     app = {"deployment": "app", "selector": "app=a", "container": "app"}
-    return Profile.model_validate(
-        {"promises": ["workloads"], "cluster": {"namespace": name}, "workloads": {"app": app}}
-    )
+    return Profile.model_validate({"promises": ["web"], "cluster": {"namespace": name}, "workloads": {"app": app}})
 
 
 def install(api: Nodes, profile: Profile, image: str = GOOD, within: float = NEVER) -> Observer:
@@ -211,7 +209,7 @@ def test_a_janitor_that_is_not_ready_stays_while_a_fault_is_open(api: Nodes) -> 
     assert len(api.all("deployments")) == 1
 
 
-@pytest.mark.parametrize(("lacking", "kind"), [(set(), "secrets"), (EARLIER_LOOK, "configmaps")], ids=str)
+@pytest.mark.parametrize(("lacking", "kind"), [(set(), "secrets"), (EARLIER_LOOK, "configmaps")])
 def test_every_call_carries_a_token_that_no_workload_or_log_shows(api: Nodes, lacking: set, kind: str) -> None:
     api.put("namespaces", NAMESPACE)
     api.forbidden |= lacking

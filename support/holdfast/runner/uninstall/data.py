@@ -1,0 +1,63 @@
+"""Removes holdfast's own table and keys from a profile's stores, where a killed run has left them."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection
+
+from holdfast.base.limits import Limits
+from holdfast.base.settings import settings_from
+from holdfast.clusters.base import ClusterProvider
+from holdfast.observer.install import INSTANCE, ROLE
+from holdfast.observer.instances import DAEMONSETS, installed, users_of
+from holdfast.observer.observer import Observer, ObserverError
+from holdfast.profiles import Profile
+from holdfast.profiles.live import completed
+from holdfast.report.redaction import redact
+from holdfast.runner.profile_trial import TROUBLE, no_faults
+from holdfast.runner.uninstall.removal import Removal
+from holdfast.scenario.suite import Lazy, Suite
+from holdfast.scenario.world import World
+from holdfast.stores.store import store_of
+from holdfast.web.generic_system import GenericSystem
+
+_STOP_S = 15.0  # for an agent to end a run's probes and clean up after them
+
+
+def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, dead: Collection[str]) -> None:
+    """Through the observer, so before that goes. `dead`: the profile's killed runs."""
+    observer = _observer_of(removal, profile.cluster.namespace)
+    if removal.dry_run:
+        if observer and profile.stores:
+            removal.say(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
+        return
+    if not observer:
+        if dead and profile.stores:
+            remedy = "`holdfast profile check` installs one; then run this again"
+            removal.stays("what a killed run may have written into the stores", f"no observer runs. {remedy}")
+        return
+    for agent in observer.agents() if dead else ():
+        for run in dead:  # or its writers would go on
+            with contextlib.suppress(ObserverError):
+                agent.call("POST", "stop", {"of": run}, _STOP_S)
+    whole = completed(profile, removal.cluster)
+    suite = Suite(settings_from(), whole, removal.cluster, platform, Limits(), Lazy(lambda: observer), Lazy(no_faults))
+    for name, entry in whole.stores.items():
+        world = World(suite, "uninstall", name)
+        world.installation = GenericSystem(world)
+        try:
+            store = store_of(world.installation, entry.noun)
+            if store.pods() and (what := store.remove_own_data()):
+                removal.removed(f"{what} in {name}")
+        except TROUBLE as error:
+            why = redact(str(error).splitlines()[0].rstrip("."))
+            removal.stays(f"whatever a killed run has written into {name}", f"it could not be asked ({why})")
+
+
+def _observer_of(removal: Removal, home: str) -> Observer | None:
+    """One that the profile has used: passwords go through it."""
+    own = [one for one in installed(removal.cluster, DAEMONSETS, "observer") if home in users_of(one)]
+    for pods in [*(f"{INSTANCE}={one['metadata']['name']}" for one in own), f"{ROLE}=observer,!{INSTANCE}"]:
+        if (observer := Observer(removal.cluster, "uninstall")).adopt(pods):
+            return observer
+    return None

@@ -1,0 +1,116 @@
+"""What goes with the last team: the namespace `holdfast` with all of ours in it, and the cluster-wide roles."""
+
+from __future__ import annotations
+
+from holdfast.base.errors import ExitCode
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.clusters import fault_log
+from holdfast.faults import janitor
+from holdfast.kube import ApiError, Cluster, Json, NotFound
+from holdfast.observer import presence, probe_pods
+from holdfast.observer.install import MANAGED, NAMESPACE
+from holdfast.runner.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
+from holdfast.runner.uninstall.removal import Removal
+from holdfast.runner.uninstall.teams import MANAGED_BY
+from holdfast.runner.uninstall.workloads import EARLIER
+
+_KINDS = ("daemonsets", "deployments", "jobs", "leases", "configmaps", "secrets", *RBAC_KINDS[:2], "serviceaccounts")
+_UNLABELLED = {
+    *(one for objects in EARLIER for one in objects),
+    ("configmaps", fault_log.CONFIG_MAP),
+    ("serviceaccounts", "janitor"),
+}
+_IN_EVERY_NAMESPACE = {("serviceaccounts", "default"), ("configmaps", "kube-root-ca.crt")}
+_ROLES = (OLD_RIGHTS, janitor.ROLE_NAME, "holdfast-uncordon")
+_GONE_S = 90.0
+_SHOWN = 3
+
+
+def remove_shared(removal: Removal, *, namespace: bool) -> None:
+    """Without `namespace`, only what is outside it."""
+    cluster = removal.cluster
+    for line in [] if removal.dry_run else probe_pods.remove_left(cluster, 0):
+        removal.say(line)
+    for kind in _KINDS if namespace else ():
+        found = [one for one in removal.find(kind, NAMESPACE) if _is_ours(kind, one) and not _is_the_lock(kind, one)]
+        removal.delete_all(kind, found)
+    for kind in RBAC_KINDS:
+        found = [one for one in removal.find(kind, None, MANAGED_BY) if _role_of(one) in _ROLES]
+        removal.delete_all(kind, found, verb=OF_ADMINISTRATORS)
+    if not namespace:
+        return
+    try:
+        foreign = _foreign(cluster)
+    except ApiError as error:
+        removal.stays(
+            f"the namespace {NAMESPACE}", f"not all that it holds can be seen ({error})", ExitCode.MISSING_RIGHT
+        )
+        return
+    if foreign:
+        more = f" and {len(foreign) - _SHOWN} more" if foreign[_SHOWN:] else ""
+        removal.stays(
+            f"the namespace {NAMESPACE}", f"it holds what is not holdfast's: {', '.join(foreign[:_SHOWN])}{more}"
+        )
+    else:
+        removal.delete("namespaces", NAMESPACE, None)
+
+
+def has_namespace(cluster: Cluster) -> bool:
+    """Whether it is there, and is not being deleted."""
+    try:
+        return "deletionTimestamp" not in cluster.get("namespaces", NAMESPACE)["metadata"]
+    except NotFound:
+        return False
+
+
+def finish(removal: Removal) -> None:
+    """Removes the list of runs unless one has begun meanwhile, and waits until what was deleted is gone."""
+    cluster, deadline = removal.cluster, Deadline(_GONE_S)
+    if has_namespace(cluster):
+        if any(one.alive for one in presence.entries(cluster)):
+            return
+        if cluster.allowed("delete", "configmaps", NAMESPACE):
+            cluster.delete("configmaps", presence.CONFIG_MAP, NAMESPACE)
+    while _is_going(cluster):
+        if deadline.over:
+            removal.say(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
+            return
+        SYSTEM_CLOCK.sleep(0.5)
+
+
+def _is_going(cluster: Cluster) -> bool:
+    try:
+        if "deletionTimestamp" in cluster.get("namespaces", NAMESPACE)["metadata"]:
+            return True
+    except NotFound:
+        return False
+    restarted = any(one.alive for one in presence.entries(cluster))
+    return not restarted and bool(cluster.list("pods", NAMESPACE, MANAGED_BY))
+
+
+def _foreign(cluster: Cluster) -> list[str]:
+    found = []
+    for kind in cluster.namespaced_kinds():
+        plural = kind.rpartition("/")[2]
+        for body in cluster.list(kind, NAMESPACE) if plural != "events" else ():
+            name = body["metadata"]["name"]
+            if not _is_ours(plural, body) and (plural, name) not in _IN_EVERY_NAMESPACE:
+                found.append(f"{plural}/{name}")
+    return found
+
+
+def _is_ours(kind: str, body: Json) -> bool:
+    metadata = body["metadata"]
+    labels, owners = metadata.get("labels") or {}, metadata.get("ownerReferences") or []
+    marked = MANAGED.items() <= labels.items() or any(key.startswith("holdfast.dev/") for key in labels)
+    probing = any(one["name"].startswith("holdfast-strangers-") for one in owners)
+    return marked or probing or (kind, metadata["name"]) in _UNLABELLED
+
+
+def _is_the_lock(kind: str, body: Json) -> bool:
+    return (kind, body["metadata"]["name"]) == ("configmaps", presence.CONFIG_MAP)
+
+
+def _role_of(body: Json) -> str:
+    """Its name without the team's."""
+    return str(body["metadata"]["name"].partition(".")[0])
