@@ -22,6 +22,7 @@ from hamcrest import is_
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import eventually
+from support.tests.patience import HUNG_S
 
 _BROWSERS = ("chromium", "chromium-browser", "google-chrome")
 # Nothing but the page: no account, no updates, no fonts or lists from the network.
@@ -39,15 +40,13 @@ _FLAGS = (
     "--remote-allow-origins=*",
 )
 _BODIES = "[document, ...[...document.querySelectorAll('iframe')].map(f => f.contentDocument)].map(d => d.body)"
-_START_WITHIN = 30.0  # seconds; 1 s when idle, but two cores may be busy with a cluster
-_ANSWER_WITHIN = 20.0  # seconds for one command, a picture of a long page among them
 
 
 class Page:
     """A page in the browser, driven by the DevTools protocol."""
 
     def __init__(self, address: str) -> None:
-        self._socket = websocket.create_connection(address, timeout=_ANSWER_WITHIN)
+        self._socket = websocket.create_connection(address, timeout=HUNG_S)
         self._number = 0
         self.requests: list[str] = []  # every address that the page asked for
         for domain in ("Page", "Network", "Runtime"):
@@ -67,7 +66,7 @@ class Page:
 
     def wait_for(self, script: str) -> None:
         """Waits until a JavaScript expression is true."""
-        eventually(lambda _: bool(self.evaluate(script)), is_(True), _START_WITHIN, f"the page never had: {script}")
+        eventually(lambda _: bool(self.evaluate(script)), is_(True), HUNG_S, f"the page never had: {script}")
 
     def text(self) -> str:
         """What a reader sees as text; a scenario's description stands in a frame of its own."""
@@ -124,7 +123,7 @@ def new_page() -> Iterator[Page]:
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
             told = Path(home) / "DevToolsActivePort"
-            eventually(lambda _: _is_up(told), is_(True), _START_WITHIN, "the browser never came up")
+            eventually(lambda _: _is_up(told), is_(True), HUNG_S, "the browser never came up")
             page = Page(_address(int(told.read_text().split()[0])))
             try:
                 yield page
@@ -132,7 +131,7 @@ def new_page() -> Iterator[Page]:
                 page.close()
         finally:
             process.terminate()
-            process.wait(_START_WITHIN)
+            process.wait(HUNG_S)
 
 
 def _is_up(told: Path) -> bool:
@@ -140,7 +139,7 @@ def _is_up(told: Path) -> bool:
 
 
 def _address(port: int) -> str:
-    pages = httpx.get(f"http://127.0.0.1:{port}/json/list", timeout=_ANSWER_WITHIN, trust_env=False).json()
+    pages = httpx.get(f"http://127.0.0.1:{port}/json/list", timeout=HUNG_S, trust_env=False).json()
     return next(str(page["webSocketDebuggerUrl"]) for page in pages if page["type"] == "page")
 
 

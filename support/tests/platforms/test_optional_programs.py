@@ -35,8 +35,19 @@ def add(name):
     built.touch()
 
 
+@pytest.fixture(scope="module")
+def go_on_the_path(tmp_path_factory):
+    """Fetched once, and not into the empty cache of each test."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HOLDFAST_CACHE", str(cache := tmp_path_factory.mktemp("go")))
+        found = go.Go.for_module(programs.VEGETA.source, cache, Steps()).program
+        patch.undo()
+        patch.setenv("PATH", str(found.parent), prepend=":")
+        yield
+
+
 @pytest.fixture
-def proxy(request, monkeypatch):
+def proxy(request, monkeypatch, go_on_the_path):
     """A Go module proxy that refuses one module at once, and keeps all others waiting until the test ends."""
     over, asked = threading.Event(), []
 
