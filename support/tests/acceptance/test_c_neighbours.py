@@ -40,7 +40,7 @@ spec:
   postgresGID: 10002
   storage: {{size: 512Mi}}
   smartShutdownTimeout: 5
-  postgresql: {{parameters: {{shared_buffers: 16MB, max_wal_size: 64MB}}}}
+  postgresql: {{parameters: {{shared_buffers: 16MB}}}}
   affinity:
     podAntiAffinityType: required
     topologyKey: kubernetes.io/hostname
@@ -59,7 +59,7 @@ def primary(namespace: str) -> tuple[str, str]:
 
 def leadership() -> tuple[str, str]:
     """Of the neighbour: who leads, and since when."""
-    status = accounts.administrator().get("clusters", "ledger", THEIRS)["status"]
+    status = accounts.administrator().get("postgresql.cnpg.io/v1/clusters", "ledger", THEIRS)["status"]
     return status["currentPrimary"], status["currentPrimaryTimestamp"]
 
 
