@@ -113,7 +113,7 @@ def attempt(
             world_of(api, PROFILE, subject, powered=powered),
             mock.Mock(**{"inject.return_value.proof": "seen"}),
         )
-        context, step = mock.MagicMock(world=world), SimpleNamespace(step_type=kind, name=sentence)
+        context, step = mock.MagicMock(world=world), SimpleNamespace(step_type=kind, name=sentence, exception=None)
         context.__contains__.return_value = True
         hooks.before_step(context, step)
         if after:
