@@ -21,6 +21,11 @@ class LeftData:
     world: World
     _notes: dict[Leftover, Note] = field(default_factory=dict)
 
+    @property
+    def has_janitor(self) -> bool:
+        """Whether the janitor would end this run's traffic if the run were killed now."""
+        return self.world.suite.faults.made is not None
+
     def expect(self, leftover: Leftover, *, counted: bool = True) -> Share:
         """Records one more in the cluster. Call it before the write, and before its removal is registered."""
         suite, share = self.world.suite, Share(lambda: (1, 1))

@@ -167,6 +167,7 @@ class Lab:
         observer = Observer(self.cluster, "r7")
         suite = fake(cluster=self.cluster, profile=profile, run="r7", settings=settings_from({}))
         suite.observer, suite.check_lease = lambda: observer, lambda: None
+        suite.faults = fake(made=None)
         world = World(suite, "wb")
         world.installation = GenericSystem(world)
         self.begun.append(Scenario(world))

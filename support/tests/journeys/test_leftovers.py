@@ -2,6 +2,7 @@
 
 import json
 import re
+import time
 from argparse import Namespace
 from datetime import timedelta
 
@@ -55,6 +56,16 @@ def test_the_count_of_a_killed_run_s_traffic_encloses_what_is_there(lab):
     least, most = map(int, re.search(r"about (\d+) to (\d+) records", notices(lab)[0]).groups())
     assert 10 < least < most
     assert len(left(lab)) < most
+    scenario.world.suite.faults.made = "a Lease, after whose end the janitor ends the traffic"
+    least, sooner = scenario.world.traffic.estimate(time.monotonic())
+    assert least < sooner < most / 10
+
+
+def test_the_short_form_of_a_write_is_named_by_its_key_in_the_profile(lab):
+    write = {"path": "/api/orders", "body": {"reference": "{id}"}, "read": "/api/orders?reference={id}"}
+    lab.shop.public = True
+    lab.scenario(write={**write, "remove": "/api/orders/{id}"}).comes("writing")
+    assert "Remove each with DELETE at the path of `write.remove` in the profile." in notices(lab)[0]
 
 
 @pytest.mark.parametrize("why", ["no undo", "refused", "kept on purpose", "answers lost"])

@@ -28,8 +28,15 @@ _NO_NUMBER = 1_999_999_999  # fits an integer column, and is hardly ever used
 
 def leftover_of(customer: Customer, write: Write) -> Leftover:
     """What stays of this write when its clean-up does not run, or fails."""
-    undone = f'Remove them as the action "{write.undo[-1]["sentence"]}" does.' if write.undo else ""
-    remedy = undone or "Remove them in the application; with `undone_by` in the profile, later runs leave none."
+    short = customer.system.profile.site.write
+    is_short = short is not None and write.sentence in short.actions
+    if not write.undo:
+        key = "write.remove" if is_short else "undone_by"
+        remedy = f"Remove them in the application; with `{key}` in the profile, later runs leave none."
+    elif is_short:
+        remedy = "Remove each with DELETE at the path of `write.remove` in the profile."
+    else:
+        remedy = f'Remove them as the action "{write.undo[-1]["sentence"]}" does.'
     return Leftover(target_of(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
 
 

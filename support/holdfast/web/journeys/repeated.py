@@ -50,12 +50,14 @@ class Journeys(Traffic):
 
     def estimate(self, since: float) -> tuple[int, int]:
         """How many attempts were made since then, and how many there will be if the run is killed now."""
+        assert self.customer is not None
         assert self.probe is not None
         made, seconds = sum(run.journal.count for run in (self.run, *self.others)), SYSTEM_CLOCK.now() - since
         if self.journal:
             return made + 1, made + 1  # with the trial
         made = max(made, int(self.probe.rate * seconds)) + 1  # the journal is not read all the time
-        return made, made + int(self.probe.rate * (_ORPHANED_S if self.faulted else max(0.0, LONGEST_S - seconds)))
+        goes_on = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, LONGEST_S - seconds)
+        return made, made + int(self.probe.rate * goes_on)
 
     def writes(self, number: int) -> list[tuple[Attempt, dict[str, Any]]]:
         """Each attempt that has sent this write, as the ledger knows it, and what the agent has noted of it."""
