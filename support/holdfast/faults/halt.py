@@ -52,7 +52,7 @@ def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> 
     if isinstance(remedy, ByDeletion):
         SYSTEM_CLOCK.sleep(_OBSERVED_S)
         remedy.apply(cluster)
-        return True, f"the defective pods with {remedy.labels} are deleted"
+        return True, f"the defective pods with {remedy.among or remedy.labels} are deleted"
     return _command(cluster, remedy)
 
 

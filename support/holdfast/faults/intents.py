@@ -114,10 +114,12 @@ class ByDeletion:
     namespace: str
     labels: str
     marks: Sequence[str] = field(default=(), kw_only=True)  # values that only the spec of such a pod has
+    # A selector in place of `labels`. Earlier releases know no marks, and delete every pod that `labels` selects.
+    among: str = field(default="", kw_only=True)
 
     def pods(self, cluster: Cluster) -> list[Json]:
-        labelled = cluster.list("pods", self.namespace, self.labels)
-        return [pod for pod in labelled if restoring.is_defective(pod, asdict(self))]
+        selected = cluster.list("pods", self.namespace, self.among or self.labels)
+        return [pod for pod in selected if restoring.is_defective(pod, asdict(self))]
 
     def apply(self, cluster: Cluster) -> None:
         for pod in self.pods(cluster):
@@ -226,7 +228,8 @@ def _remedy(told: Json) -> Remedy:
         more = {key: told.get(key) for key in ("owners", "sets")}
         return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"], **more)
     if told["by"] == "deletion":
-        return ByDeletion(told["namespace"], told["labels"], marks=tuple(told.get("marks", ())))
+        marks, among = tuple(told.get("marks", ())), told.get("among", "")
+        return ByDeletion(told["namespace"], told["labels"], marks=marks, among=among)
     if told["by"] == "job":
         return ByJob(told["namespace"], told["name"])
     return ByItself(told.get("why", ""))

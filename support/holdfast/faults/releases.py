@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-from hamcrest import anything, equal_to, has_item
+from hamcrest import equal_to, is_not
+from hamcrest.core.matcher import Matcher
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
@@ -19,7 +20,7 @@ from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import as_text
 from holdfast.kube.workloads import desired_of
 
-DEFECTIVE = {"holdfast.dev/defective": "true"}  # on the pods of a release that is not meant to start
+DEFECTIVE = {"holdfast.dev/defective": "true"}  # a label in `change` that means the same as `defective`
 _DEPLOYMENTS, _REPLICA_SETS = "deployments", "replicasets"
 # Why a container waits when its image cannot be had; a pull that is still under way is ContainerCreating.
 _NO_IMAGE = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "ImageInspectError", "RegistryUnavailable")
@@ -36,9 +37,14 @@ class Released:
     seconds: float
     workload: str = field(default=_DEPLOYMENTS, kw_only=True)  # its kind
     others: Sequence[str] = field(default=(), kw_only=True)  # of that kind, which are released with it
+    # It is not meant to start. A label would say so too, but GitOps leaves one behind and rolls all pods over to it.
+    defective: bool = field(default=False, kw_only=True)
     kind: str = field(default="released", init=False)
     _changes: Sequence[Change] = field(default=(), init=False)  # one for each object
     _history: Sequence[str] = field(default=(), init=False)  # the ReplicaSets of before
+
+    def __post_init__(self) -> None:
+        self.defective |= self._is_labelled
 
     @property
     def target(self) -> str:
@@ -98,11 +104,13 @@ class Released:
         def look(_: Deadline) -> list[str]:
             if names := self.undone(cluster):
                 raise FaultFailed(f"{names[0]} no longer has {self.what}")
-            return list(filter(None, (_defect_of(pod, pulled) for pod in self._defective_pods.pods(cluster))))
+            pods = [pod for one in self._defective_pods for pod in one.pods(cluster)]
+            return list(filter(None, (_defect_of(pod, pulled) for pod in pods)))
 
         grace = max(one.original["spec"].get("terminationGracePeriodSeconds", 0) for one in self._changes)
         wanted = "wait for its image" if pulled else "be made"
-        return seen(look, has_item(anything()), within + grace, f"A pod of {self.target} must {wanted}")[0]
+        some: Matcher[list[str]] = is_not(equal_to([]))
+        return seen(look, some, within + grace, f"A pod of {self.target} must {wanted}")[0]
 
     def revert(self, cluster: Cluster) -> None:
         """Restores the template, but for what others have changed in it meanwhile. Idempotent."""
@@ -134,8 +142,7 @@ class Released:
         return " + ".join((self.deployment, *self.others))
 
     @property
-    def defective(self) -> bool:
-        """Whether it is not meant to start; its pods or its ReplicaSet then outlast `revert`."""
+    def _is_labelled(self) -> bool:
         return bool(DEFECTIVE.items() <= self.change.get("metadata", {}).get("labels", {}).items())
 
     @property
@@ -143,16 +150,19 @@ class Released:
         return list(self.change.get("spec", {}).get("containers", []))
 
     @property
-    def _defective_pods(self) -> ByDeletion:
+    def _defective_pods(self) -> list[ByDeletion]:
         """They are known by the images and variables that the change sets; of an image, by its digest if it has one."""
         images = [one["image"].rpartition("@")[2] for one in self._containers if one.get("image")]
         values = [one["value"] for each in self._containers for one in each.get("env", []) if one.get("value")]
-        return ByDeletion(self.namespace, as_text({"matchLabels": DEFECTIVE}), marks=(*images, *values))
+        labelled = ByDeletion(self.namespace, as_text({"matchLabels": DEFECTIVE}), marks=(*images, *values))
+        if self._is_labelled or not labelled.marks:
+            return [labelled]
+        return [replace(labelled, among=as_text(one.before["spec"]["selector"])) for one in self._changes]
 
     @property
     def _stuck(self) -> list[ByDeletion]:
         """A StatefulSet waits for a pod that cannot start for ever, also after its template was restored."""
-        return [self._defective_pods] if self.workload == "statefulsets" and self.defective else []
+        return self._defective_pods if self.workload == "statefulsets" and self.defective else []
 
     def _replica_sets(self, cluster: Cluster) -> list[Json]:
         uids = {one.before["metadata"]["uid"] for one in self._changes}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 
 from holdfast.base.errors import Skipped
@@ -12,7 +12,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, steadily
 from holdfast.clients.answers import cause_of
 from holdfast.faults.base import Injection
-from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
+from holdfast.faults.releases import Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.kube.workloads import desired_of, objects_of
@@ -114,8 +114,8 @@ def release_defect(defect: str, world: World) -> Release:
     name = system.profile.entry(system.application).container
     containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
     image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
-    current = _roll_out(world, f"a version with {defect}", _template_patch(system, _DEFECTS[defect](image), DEFECTIVE))
-    return replace(current, works=False)
+    change = {"spec": {"containers": [{"name": name, **_DEFECTS[defect](image)}]}}
+    return _roll_out(world, f"a version with {defect}", change, works=False)
 
 
 def missing_image(image: str) -> str:
@@ -139,7 +139,9 @@ def _template_patch(system: Installation, container: Json, labels: Json, part: s
     return {"metadata": {"labels": labels}, "spec": {"containers": [{"name": name, **container}]}}
 
 
-def _roll_out(world: World, what: str, change: Json, version: str = "", part: str = "") -> Release:
+def _roll_out(
+    world: World, what: str, change: Json, version: str = "", part: str = "", *, works: bool = True
+) -> Release:
     system, traffic = world.installation, world.traffic
     name = part or system.application
     entry = system.profile.entry(name)
@@ -149,9 +151,18 @@ def _roll_out(world: World, what: str, change: Json, version: str = "", part: st
     old, state = system.parts.ready_pods(name), system.parts.state(name)
     ready, at = injector(world), SYSTEM_CLOCK.now()
     kind = f"{entry.kind.lower()}s"
-    fault = Released(system.namespace, entry.name, change, what, ROLLBACK_S, workload=kind, others=entry.names[1:])
+    fault = Released(
+        system.namespace,
+        entry.name,
+        change,
+        what,
+        ROLLBACK_S,
+        workload=kind,
+        others=entry.names[1:],
+        defective=not works,
+    )
     injection = ready.inject(fault, [traffic.run], [])
-    return Release(system, injection, at, old, state.wanted, version, name)
+    return Release(system, injection, at, old, state.wanted, version, name, works)
 
 
 def look_at(system: Installation, part: str = "") -> Rollout:

@@ -51,7 +51,7 @@ def restore(
 
 
 def is_defective(pod: Json, remedy: Mapping[str, Any]) -> bool:
-    """Whether a pod with the remedy's labels has the defect itself: a GitOps agent removes the defect, not the label.
+    """Whether a selected pod has the defect itself. A label does not tell: GitOps takes back the defect, not the label.
 
     Where the record names no defect, a pod that is Ready has none.
     """

@@ -80,7 +80,8 @@ class Reverter:
     def _delete(self, remedy: Mapping[str, Any]) -> str:
         """Done only when a later poll finds none: a controller may make another before it knows of the patch."""
         path = f"/api/v1/namespaces/{remedy['namespace']}/pods"
-        pods = [pod["metadata"] for pod in self.api.list(path, remedy["labels"])[0] if is_defective(pod, remedy)]
+        selected, _ = self.api.list(path, remedy.get("among") or remedy["labels"])
+        pods = [pod["metadata"] for pod in selected if is_defective(pod, remedy)]
         for pod in pods:
             if "deletionTimestamp" not in pod:  # else its name may be its successor's by now
                 self.api.delete(f"{path}/{pod['name']}")

@@ -12,7 +12,6 @@ from holdfast.autoscaler.autoscaler import requested_cores
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.clusters.existing import ExistingProvider
-from holdfast.faults.releases import DEFECTIVE
 from holdfast.kube import Json
 from holdfast.observer.observer import HttpAnswer
 from holdfast.profiles import model
@@ -46,7 +45,9 @@ def served_by(folder: Path, home: Home, entry: str) -> World:
 
 
 def release_without_image(world: World, home: Home) -> rollout.Release:
-    home.put("pods", waiting_pod("new", DEFECTIVE, {"name": "server", "image": rollout.missing_image("")}), SPACE)
+    home.put(
+        "pods", waiting_pod("new", {"app": "notes"}, {"name": "server", "image": rollout.missing_image("")}), SPACE
+    )
     return rollout.release_defect("a program that cannot be downloaded", world)
 
 
@@ -160,12 +161,15 @@ def test_every_old_pod_counts_while_a_version_cannot_start(tmp_path: Path, home:
         rollout.demand_stuck(world, 1)
 
 
-def test_the_pods_of_a_version_that_cannot_start_are_marked(tmp_path: Path, home: Home) -> None:
+def test_a_version_that_cannot_start_adds_nothing_that_a_self_heal_would_leave(tmp_path: Path, home: Home) -> None:
     in_place(home, "StatefulSet")
     world = served_by(tmp_path, home, "statefulset: notes, replicas: 2")
     watch(world)
-    release_without_image(world, home)
-    assert home.get("statefulsets", "notes", SPACE)["spec"]["template"]["metadata"]["labels"] == DEFECTIVE
+    release = release_without_image(world, home)
+    assert not home.get("statefulsets", "notes", SPACE)["spec"]["template"].get("metadata")
+    home.mutations.clear()
+    rollout.injector(world).end(release.injection)
+    assert [one for one in home.mutations if "pods" in one] == ["delete pods new"]
 
 
 @pytest.mark.parametrize("directly", [False, True], ids=["through a ReplicaSet", "directly"])

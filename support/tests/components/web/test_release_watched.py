@@ -73,7 +73,9 @@ class Watched(Home):
             self.releases.append(time.monotonic())
             if isinstance(body, dict):  # as a strategic merge keeps the containers
                 was = self.get(kind, name, namespace)["spec"]["template"]
-                body = {"spec": {"template": was | {"metadata": body["spec"]["template"]["metadata"] | {"new": 1}}}}
+                body = {
+                    "spec": {"template": was | {"metadata": body["spec"]["template"].get("metadata", {}) | {"new": 1}}}
+                }
         return super().patch(kind, name, body, namespace, **more)
 
 
