@@ -9,6 +9,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,6 +18,7 @@ import pytest
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir, state_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
+from support.tests.acceptance.harm.watch import Watch, may_inject
 
 # Reference systems of the project's own tests, as small as they can be.
 SYSTEMS = Path(__file__).with_name("systems")
@@ -45,11 +47,38 @@ class Ran:
 Run = Callable[..., Ran]
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "changes(*patterns): what the test changes on purpose, as namespace/kind/name")
+
+
 @pytest.fixture(scope="session")
-def run() -> Run:
+def harm() -> Iterator[Watch]:
+    watch = Watch()
+    yield watch
+    watch.close()
+
+
+@pytest.fixture
+def unharmed(harm: Watch) -> Iterator[None]:
+    """Watches a whole test, for one that does not start its runs through `run`."""
+    with harm.around():
+        yield
+
+
+@pytest.fixture(autouse=True)
+def _declared_changes(harm: Watch, request: pytest.FixtureRequest) -> Iterator[None]:
+    harm.declared = [pattern for mark in request.node.iter_markers("changes") for pattern in mark.args]
+    if request.node.get_closest_marker("killed"):
+        request.getfixturevalue("unharmed")
+    yield
+    harm.declared = []
+
+
+@pytest.fixture(scope="session")
+def run(harm: Watch) -> Run:
     """Runs a command to its end; `env` adds to the environment, a value of None takes a variable away.
 
-    Whatever clusters this machine knows, the embedded one is asked.
+    Whatever clusters this machine knows, the embedded one is asked. A run with faults that does harm fails the test.
     """
 
     def command(*words: str, env: dict[str, str | None] | None = None) -> Ran:
@@ -57,20 +86,21 @@ def run() -> Run:
         environment = {**os.environ, **own, **{k: v for k, v in (env or {}).items() if v is not None}}
         for gone in (name for name, value in (env or {}).items() if value is None):
             environment.pop(gone, None)
-        started = time.monotonic()
-        done = subprocess.run(
-            words,
-            cwd=project_dir(),
-            env=environment,
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            timeout=LONGEST_S,
-            check=False,
-        )
-        sys.stdout.write(done.stdout)
-        return Ran(done.returncode, done.stdout, time.monotonic() - started)
+        with harm.around() if may_inject(words) else nullcontext():
+            started = time.monotonic()
+            done = subprocess.run(
+                words,
+                cwd=project_dir(),
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                timeout=LONGEST_S,
+                check=False,
+            )
+            sys.stdout.write(done.stdout)
+            return Ran(done.returncode, done.stdout, time.monotonic() - started)
 
     return command
 

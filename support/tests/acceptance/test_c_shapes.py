@@ -39,7 +39,14 @@ def test_it_keeps_its_promises(run, setup):
     assert all(re.search(rf"\b({one}) of \1 checks are green", ran.text) for one in CHECKS[setup].split()), ran.text
 
 
-@pytest.mark.parametrize("setup", ["single", "announce", "django", "notes", "cnpg"], indirect=True)
+SABOTAGED = {"single": "single", "announce": "announced", "django": "django", "notes": "notes", "cnpg": "orders"}
+
+
+@pytest.mark.parametrize(
+    "setup",
+    [pytest.param(name, marks=pytest.mark.changes(f"{home}/*")) for name, home in SABOTAGED.items()],
+    indirect=True,
+)
 def test_its_sabotages_are_caught(run, setup):
     ran = run(HOLDFAST, "prove", setup)
     assert ran.code == 0, ran.trouble

@@ -66,6 +66,7 @@ def test_it_keeps_every_promise(run):
     assert "8 of 8 checks are green" in ran.text
 
 
+@pytest.mark.changes("registries/*")
 def test_its_sabotage_is_caught(run):
     ran = run(HOLDFAST, "prove", "DB-S-01")
     assert ran.code == 0, ran.trouble

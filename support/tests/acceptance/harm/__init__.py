@@ -1,0 +1,1 @@
+"""Looks for harm: compares the cluster before and after each acceptance run with faults."""

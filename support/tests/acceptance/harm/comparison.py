@@ -1,0 +1,111 @@
+"""What counts of an object, and where two states differ. No I/O."""
+
+import hashlib
+import json
+from fnmatch import fnmatchcase
+
+from holdfast.clusters.delivery import AWAKE_SIZE, STAMP
+from holdfast.faults.janitor_agent.restoring import MANAGER, fields_of
+
+NEIGHBOUR = "next-door"
+OURS = f"{MANAGER} (Update)"
+_REPLICAS = "spec.replicas"
+_SLEEP = "kubectl-patch (Update)"  # how the embedded cluster scales an example that is not needed to zero, and back
+_COUNTERS = ("deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation")
+
+
+def owners_of(body):
+    """The fields of each manager. Status is the controllers' business."""
+    owners = {}
+    for entry in body["metadata"].get("managedFields", []):
+        if entry.get("subresource") != "status":
+            fields = {".".join(key.removeprefix("f:") for key in field) for field in fields_of(entry)}
+            owners.setdefault(f"{entry['manager']} ({entry['operation']})", set()).update(fields)
+    return {manager: sorted(fields) for manager, fields in sorted(owners.items())}
+
+
+def facts_of(body, *, resized=False):
+    """Identity, content and field owners. `resized`: others may set its replica count, but holdfast must not own it."""
+    metadata = body["metadata"]
+    notes = {key: one for key, one in metadata.get("annotations", {}).items() if key not in (*_COUNTERS, AWAKE_SIZE)}
+    facts = {key: value for key, value in body.items() if key not in ("metadata", "status", "kind", "apiVersion")}
+    facts |= {"uid": metadata["uid"], "labels": metadata.get("labels", {}), "annotations": notes}
+    if "type" in body:  # a Secret
+        facts |= {part: _digests(facts.get(part, {})) for part in ("data", "annotations")}
+    if resized:
+        facts["spec"] = {key: value for key, value in body["spec"].items() if key != "replicas"}
+    facts["owners"], ignored = {}, (AWAKE_SIZE, "metadata.annotations", *[_REPLICAS] * resized)
+    for manager, fields in owners_of(body).items():
+        for field in fields:
+            if manager == OURS or not field.endswith(ignored):
+                facts["owners"].setdefault(field, []).append(manager)
+    return facts
+
+
+def states(before, after):
+    """Two snapshots, {"namespace/kind/name": body}, as facts that must be equal."""
+    targets = [
+        (name.partition("/")[0], one["spec"]["scaleTargetRef"])
+        for name, one in before.items()
+        if "/horizontalpod" in name
+    ]
+    resized = {f"{namespace}/{target['kind'].lower()}s/{target['name']}" for namespace, target in targets}
+    resized |= {name for name in before.keys() & after.keys() if _has_slept(before[name], after[name])}
+    return [{name: _facts(name, body, name in resized) for name, body in one.items()} for one in (before, after)]
+
+
+def _has_slept(before, after):
+    asleep = any(AWAKE_SIZE in one["metadata"].get("annotations", {}) for one in (before, after))
+    old, new = (_REPLICAS in owners_of(one).get(_SLEEP, []) for one in (before, after))
+    return asleep or (new and not old)
+
+
+def _facts(name, body, resized):
+    kind, facts = name.split("/")[1], facts_of(body, resized=resized)
+    if kind == "pods":
+        restarts = sum(one["restartCount"] for one in body["status"].get("containerStatuses", []))
+        return facts | {"restarts": restarts, "terminating": "deletionTimestamp" in body["metadata"]}
+    if kind == "persistentvolumeclaims":  # operators label them by role
+        return {"uid": facts["uid"], "spec": facts["spec"]}
+    if kind == "nodes":  # controllers take and drop taints as a node comes and goes
+        return facts | {"owners": owners_of(body).get(OURS, [])}
+    return facts
+
+
+def redelivered(before, after):
+    """Patterns for the examples that the run has delivered from other manifests, as for an optional program."""
+    names = [name for name in before.keys() & after.keys() if "/namespaces/" in name]
+    stamps = {
+        name: {one[name]["metadata"].get("annotations", {}).get(STAMP) for one in (before, after)} for name in names
+    }
+    return [f"{name.partition('/')[0]}/*" for name, seen in stamps.items() if len(seen) > 1]
+
+
+def excused(targets, nodes):
+    """Patterns for the neighbour's pods on nodes that a fault has taken away, or emptied with `allow.drain`."""
+    whole = [one for one in targets if " with " not in one or one.endswith(" and all else")]
+    hit = [node for node in nodes for one in whole if f"{one} ".startswith((f"node {node} ", "all nodes "))]
+    return [f"{NEIGHBOUR}/pods/on-{node}-*" for node in hit]
+
+
+def differences(before, after, declared=()):
+    """A line for each difference of two states, {"namespace/kind/name": facts}, that no declared pattern covers."""
+    found = [line for name in sorted(before | after) for line in _lines(name, before.get(name), after.get(name))]
+    return [line for line in found if not any(fnmatchcase(line.partition(": ")[0], one) for one in declared)]
+
+
+def _lines(place, before, after):
+    if before == after:
+        return []
+    if isinstance(before, dict) and isinstance(after, dict):
+        keys = sorted(before | after)
+        return [line for key in keys for line in _lines(f"{place} {key}", before.get(key), after.get(key))]
+    return [f"{place}: {_short(before)} -> {_short(after)}"]
+
+
+def _short(value):
+    return "nothing" if value is None else json.dumps(value)[:300]
+
+
+def _digests(values):
+    return {key: hashlib.sha256(value.encode()).hexdigest()[:12] for key, value in values.items()}

@@ -1,0 +1,86 @@
+"""Rows and keys of "the team" in the examples' stores, written and read by the servers' own clients."""
+
+import shlex
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import dataclass
+
+from holdfast.clusters import systems
+from holdfast.kube import ApiError
+from holdfast.kube.workloads import is_ready
+from holdfast.profiles import load_profile
+
+COUNT = 200
+KEYS = [f"team:{{own}}:{number}" for number in range(COUNT)]  # of one slot, for Redis Cluster
+_PASSED = 3  # the exit code of a member that is not the primary
+
+
+@dataclass(frozen=True)
+class Store:
+    """One PostgreSQL database or Redis of a namespace."""
+
+    namespace: str
+    workload: str  # its pods' names begin with it
+    database: str = ""  # none: a Redis
+
+    @property
+    def name(self):
+        return f"{self.namespace}/{'rows' if self.database else 'keys'}/{self.workload}"
+
+    def seed(self, cluster):
+        rows = f"AS SELECT id, md5(id::text) AS text FROM generate_series(1, {COUNT}) id"
+        table = f"CREATE SCHEMA IF NOT EXISTS team; DROP TABLE IF EXISTS team.own; CREATE TABLE team.own {rows}"
+        return self.ask(cluster, table if self.database else f"MSET {' '.join(f'{key} {key}' for key in KEYS)}")
+
+    def read(self, cluster):
+        """How many are as they were written; None while no primary answers."""
+        if self.database:
+            told = self.ask(cluster, "SELECT count(*) FROM team.own WHERE text = md5(id::text)")
+            return told and int(told)
+        told = self.ask(cluster, f"MGET {' '.join(KEYS)}")
+        return None if told is None else len(set(told.split()) & set(KEYS))
+
+    def remove(self, cluster):
+        self.ask(cluster, "DROP SCHEMA team CASCADE" if self.database else f"DEL {' '.join(KEYS)}")
+
+    def ask(self, cluster, command):
+        """The primary's answer, or None."""
+        script = self._script(command)
+        for pod in self.pods(cluster):
+            for container in pod["spec"]["containers"]:
+                with suppress(ApiError):
+                    name = pod["metadata"]["name"]
+                    done = cluster.exec(self.namespace, name, ["sh", "-c", script], container=container["name"])
+                    if not done.code:
+                        return done.stdout.strip()
+        return None
+
+    def pods(self, cluster):
+        found = cluster.list("pods", self.namespace)
+        return [one for one in found if is_ready(one) and one["metadata"]["name"].startswith(f"{self.workload}-")]
+
+    def _script(self, command):
+        """A Redis without an append-only file may lose its keys in a fault by its own settings."""
+        if self.database:
+            psql = f'psql -h "${{PGHOST:-/run/postgresql}}" -U postgres -d {self.database} -qAtc'
+            return f'[ "$({psql} "SELECT pg_is_in_recovery()")" = f ] || exit {_PASSED}; {psql} {shlex.quote(command)}'
+        cli = "REDISCLI_AUTH=${REDISCLI_AUTH:-$REDIS_PASSWORD} redis-cli -e -c"
+        fit = f"{cli} INFO | grep -c -e ^role:master -e ^aof_enabled:1"
+        return f'[ "$({fit})" = 2 ] || exit {_PASSED}; {cli} {command}'
+
+
+def stores_of(cluster):
+    """Those of the delivered examples and set-ups."""
+    found = []
+    for system in systems.among(systems.delivered(cluster)):
+        profile = load_profile(system.name)
+        for word in ("postgres", "redis"):
+            for name, section in profile.section(word).items():
+                database = section.account.database if word == "postgres" else ""
+                found.append(Store(system.namespace, profile.entry(name).name, database))
+    return found
+
+
+def on_each(stores, action):
+    with ThreadPoolExecutor(8) as threads:
+        return list(threads.map(action, stores))

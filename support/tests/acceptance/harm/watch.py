@@ -1,0 +1,128 @@
+"""Takes the state of the embedded cluster before and after a run, and fails the test if its faults changed it."""
+
+import json
+import re
+import sys
+import time
+from contextlib import contextmanager, suppress
+
+from hamcrest import equal_to
+
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import SYSTEM_CLOCK, eventually
+from holdfast.clusters import fault_log
+from holdfast.clusters.delivery import is_asleep
+from holdfast.kube import ApiError
+from holdfast.kube.workloads import is_ready
+from holdfast.profiles.observer import OWN_IMAGE
+from support.tests.acceptance.accounts import administrator
+from support.tests.acceptance.harm import team_data
+from support.tests.acceptance.harm.comparison import NEIGHBOUR, differences, excused, redelivered, states
+
+# Pods, ReplicaSets and Endpoints of a tested namespace are what a fault is meant to change.
+KINDS = (
+    *("deployments", "statefulsets", "daemonsets", "cronjobs", "horizontalpodautoscalers", "poddisruptionbudgets"),
+    *("services", "ingresses", "networkpolicies", "configmaps", "secrets", "persistentvolumeclaims"),
+    *("serviceaccounts", "roles", "rolebindings", "resourcequotas", "limitranges"),
+)
+_CNPG = "postgresql.cnpg.io/v1"
+_STAYS = ("*/roles/holdfast-janitor*", "*/rolebindings/holdfast-janitor*")  # until `holdfast uninstall`
+_OPT_IN = "holdfast.dev/faults=allowed"
+_START_S = 120.0  # until the neighbour's pods run
+_SETTLE_S = 60.0  # after a killed run, until a store has a primary again and a node has lost its taints
+
+
+def may_inject(words):
+    """Whether a command is a run that chooses more than smoke scenarios."""
+    text = " ".join(words)
+    is_run = re.search(r"(^|[/\s])(behave\b|holdfast( --profile \S+)? (test|prove)\b)", text)
+    return bool(is_run) and not re.search(r"--tags @smoke($| and )", text)
+
+
+class Watch:
+    """`declared`: patterns of what the current test changes on purpose."""
+
+    def __init__(self):
+        self.declared, self._has_neighbour = [], False
+
+    @contextmanager
+    def around(self, *, settle=_SETTLE_S, always=False):
+        """Compares only if the block has come as far as to inject a fault, unless `always`."""
+        try:
+            cluster = administrator()
+        except Refusal:  # the tests without a cluster
+            yield
+            return
+        begun, on_purpose = time.monotonic(), self.declared
+        nodes = [one["metadata"]["name"] for one in cluster.list("nodes")]
+        self._bring_neighbour(cluster, nodes)
+        stores = team_data.stores_of(cluster)
+        seeded = team_data.on_each(stores, lambda one: one.seed(cluster))
+        stores = [one for one, told in zip(stores, seeded, strict=True) if told is not None]
+        opted_in = [one["metadata"] for one in cluster.list("namespaces", labels=_OPT_IN)]
+        places = {NEIGHBOUR, *(one["name"] for one in opted_in if "deletionTimestamp" not in one)}
+        before, logged = _snapshot(cluster, places), fault_log.entries(cluster) or {}
+        took = time.monotonic() - begun
+        try:
+            yield
+            begun = time.monotonic()
+            faults = [json.loads(one) for key, one in (fault_log.entries(cluster) or {}).items() if key not in logged]
+            if faults or always:
+                declared = [*on_purpose, *_STAYS, *excused([one["target"] for one in faults], nodes)]
+                while (harm := _harm(cluster, before, places, stores, declared)) and time.monotonic() < begun + settle:
+                    SYSTEM_CLOCK.sleep(2.0)
+                took += time.monotonic() - begun
+                names = ", ".join(one.name for one in stores) or "no store"
+                sys.stdout.write(f"Looked for harm in {len(before)} objects and {names} ({took:.1f} s)\n")
+                assert not harm, "The run has done harm:\n" + "\n".join(harm)
+        finally:
+            with suppress(ApiError):
+                team_data.on_each(stores, lambda one: one.remove(cluster))
+
+    def close(self):
+        if self._has_neighbour:
+            with suppress(Refusal, ApiError):  # the last test removes the cluster
+                administrator().delete("namespaces", NEIGHBOUR)
+
+    def _bring_neighbour(self, cluster, nodes):
+        """A namespace that has not agreed to faults, with a pod on each node."""
+
+        def running(_):
+            if not cluster.list("deployments", NEIGHBOUR):
+                for body in _neighbour(nodes):
+                    cluster.apply(body, NEIGHBOUR)
+            pods = cluster.list("pods", NEIGHBOUR)
+            return [is_ready(one) and "deletionTimestamp" not in one["metadata"] for one in pods]
+
+        self._has_neighbour = True
+        eventually(running, equal_to([True] * len(nodes)), _START_S, "The neighbour must run", retrying=(ApiError,))
+
+
+def _neighbour(nodes):
+    yield {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NEIGHBOUR}}
+    yield {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}, "data": {"colour": "blue"}}
+    container = {"name": "idle", "image": OWN_IMAGE, "imagePullPolicy": "Never", "command": ["sleep", "infinity"]}
+    for node in nodes:
+        pod = {"containers": [container], "nodeSelector": {"kubernetes.io/hostname": node}}
+        template = {"metadata": {"labels": {"on": node}}, "spec": pod | {"terminationGracePeriodSeconds": 0}}
+        spec = {"selector": {"matchLabels": {"on": node}}, "template": template}
+        yield {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": f"on-{node}"}, "spec": spec}
+
+
+def _snapshot(cluster, places):
+    kinds = [*KINDS, *([f"{_CNPG}/clusters"] if cluster.serves(_CNPG) else [])]
+    found = [(kind.rpartition("/")[2], one) for kind in kinds for one in cluster.list(kind)]
+    found += [("pods", one) for one in cluster.list("pods", NEIGHBOUR)]
+    named = {f"{one['metadata']['namespace']}/{kind}/{one['metadata']['name']}": one for kind, one in found}
+    named |= {f"{(name := one['metadata']['name'])}/namespaces/{name}": one for one in cluster.list("namespaces")}
+    nodes = {f"/nodes/{one['metadata']['name']}": one for one in cluster.list("nodes")}
+    return nodes | {name: one for name, one in named.items() if name.partition("/")[0] in places}
+
+
+def _harm(cluster, before, places, stores, declared):
+    after = _snapshot(cluster, places)
+    old, new = states(before, after)
+    awake = [one for one in stores if not is_asleep(cluster, one.namespace)]
+    old |= {one.name: team_data.COUNT for one in awake}
+    new |= dict(zip((one.name for one in awake), team_data.on_each(awake, lambda one: one.read(cluster)), strict=True))
+    return differences(old, new, [*declared, *redelivered(before, after)])
