@@ -1,0 +1,3 @@
+kind: Deployment
+replicas: 2
+image: ""
