@@ -10,7 +10,7 @@ import pytest
 from behave.parser import parse_file
 
 from holdfast.base.paths import project_dir
-from holdfast.observer import observer
+from holdfast.observer import agents
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 from holdfast.profiles.subject import about
@@ -38,11 +38,11 @@ def test_the_agent_needs_only_its_config_map(lab: Lab, tmp_path: Path, actions: 
     for sentence in ("signs in", "orders 2 rings", "sees the order"):
         made.add(script.said_in(customer.actions, sentence))
     question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.told(made.steps)})
-    assert alone(observer.WORKLOAD, tmp_path / "observer_agent", "-c", ASK, question) == "-1 1"
+    assert alone(agents.WORKLOAD, tmp_path / "observer_agent", "-c", ASK, question) == "-1 1"
 
 
 def test_that_config_map_leaves_room_below_the_limit_of_kubernetes() -> None:
-    *_, config_map, _ = observer.WORKLOAD._objects(Source())
+    *_, config_map, _ = agents.WORKLOAD._objects(Source())
     assert len(json.dumps(config_map)) < 0.75 * 2**20
 
 
