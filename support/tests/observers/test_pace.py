@@ -19,12 +19,14 @@ from holdfast.observer.agent.names import RecentNames
 from holdfast.observer.agent.pace import Pace
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.observer import Observer
+from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.scenario import traffic
 from holdfast.web import rate_limits
 from holdfast.workloads import fault_window, rollout
 from support.tests.components.web.test_any_website import PROFILE, world_of
 from support.tests.components.web.test_release_watched import Watched
 from support.tests.fakes.certificates import served
+from support.tests.journeys.closed_loop import closed_loop
 from support.tests.observers.test_settling import SALES, Run
 
 
@@ -101,14 +103,16 @@ def test_extra_attempts_shorten_the_watch_only_when_the_fault_is_spent(seconds, 
 
 
 class Limited(BaseHTTPRequestHandler):
-    """A token bucket."""
+    """A token bucket. It gains nothing from requests of `runs` that a slow host makes later than planned."""
 
+    runs = list
     rate, tokens, filled, refused, lock = 0.0, 0.0, 0.0, 0, threading.Lock()
 
     def do_GET(self):
         with Limited.lock:
             now = time.monotonic()
-            Limited.tokens, Limited.filled = min(5, Limited.tokens + (now - Limited.filled) * Limited.rate), now
+            passed = min([now - Limited.filled, *(1 / run._rates()["looks"] for run in Limited.runs())])
+            Limited.tokens, Limited.filled = min(5, Limited.tokens + passed * Limited.rate), now
             allowed = Limited.tokens >= 1
             Limited.tokens, Limited.refused = Limited.tokens - allowed, Limited.refused + (not allowed)
         self.send_response(200 if allowed else 429)
@@ -125,8 +129,10 @@ def limited(tmp_path, monkeypatch):
     """Makes the world of a real server with this rate limit, which the real observer watches."""
     monkeypatch.setattr(fault_window, "_KNOWN_S", 1.5)
     monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
+    monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path / "run"))
     home = Watched(tmp_path)
-    with served(Limited, None) as port:
+    monkeypatch.setattr(Limited, "runs", lambda: [run for run in list(home.runs._live.values()) if run.running])
+    with closed_loop(), served(Limited, None) as port:
 
         def make(rate, more=""):
             Limited.rate, Limited.refused, Limited.filled, Limited.tokens = rate, 0, 0.0, 0.0

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from holdfast.web import read_back
-from support.tests.journeys.closed_loop import closed_loop
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Asked, Told, moved
 
@@ -17,7 +16,7 @@ WRITE = {"path": "/api/orders", "body": {"reference": "{id}"}, "read": "/api/ord
 
 @pytest.fixture
 def lab(tmp_path: Path) -> Iterator[Lab]:
-    with closed_loop(), laboratory(tmp_path) as found:
+    with laboratory(tmp_path) as found:
         found.shop.public = True
         found.shop.pages = {"GET /": moved("/start?from=here"), "GET /start": Told(200, "<h1>Notes</h1>")}
         yield found
