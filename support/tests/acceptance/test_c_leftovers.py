@@ -1,0 +1,85 @@
+"""What a killed run has written into an application is named by `holdfast status` and by the next run."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Iterator
+from importlib.resources import files
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.settings import new_run
+from holdfast.clusters import kubectl
+from holdfast.clusters.commands import CommandFailed
+from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.faults.lease import LABEL
+from holdfast.observer.install import NAMESPACE
+from holdfast.profiles.observer import OWN_IMAGE
+from holdfast.report import folders
+from support.tests.acceptance import accounts
+from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, within
+
+pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
+
+WITHIN_S = 240.0
+_RECORDS = "buckets/notes/collections/notes/records"
+_NOTICE = re.compile(r"left by the killed run (\w+) .*: about (\d+) to (\d+) records .* begin with (hf\w+)\.")
+
+
+@pytest.fixture(scope="module")
+def delivered(run: Run) -> Iterator[None]:
+    try:
+        up = run(HOLDFAST, "up", "--with", "notes")
+        assert up.code == 0, up.trouble
+        yield
+    finally:
+        run(HOLDFAST, "down", "--with", "notes")
+
+
+def stored(prefix: str) -> int:
+    """As the application itself lists them; 0 while it does not answer."""
+    path = f"/api/v1/namespaces/notes/services/notes:8888/proxy/v1/{_RECORDS}?like_text={prefix}*"
+    try:
+        return len(json.loads(kubectl.run(EmbeddedProvider(), ["get", "--raw", path]))["data"])
+    except CommandFailed:
+        return 0
+
+
+def has_lease(name: str) -> bool:
+    leases = accounts.administrator().list("leases", NAMESPACE, labels=f"{LABEL}=true")
+    return f"run-{name}" in (one["metadata"]["name"] for one in leases)
+
+
+def test_the_records_of_a_killed_run_are_named_until_they_are_forgotten(run: Run, tmp_path: Path) -> None:
+    killed, following, profile = new_run(), new_run(), tmp_path / "notes.yaml"
+    usual = files("holdfast_examples").joinpath("setups/notes/profile.yaml").read_text()
+    profile.write_text(f"{usual}observer: {{image: '{OWN_IMAGE}'}}\n")
+    notes = {"HOLDFAST_PROFILE": str(profile), "HOLDFAST_PLATFORM": "existing"}
+    own = {"KUBECONFIG": str(state_dir() / "kubeconfig"), "HOLDFAST_RUN": killed, "HOLDFAST_RUN_DIR": str(tmp_path)}
+    words, env = [BEHAVE, "--tags", "@WB-107"], {**os.environ, **notes, **own}
+    with subprocess.Popen(words, cwd=project_dir(), env=env, start_new_session=True) as process:
+        try:
+            assert within(WITHIN_S, lambda: has_lease(killed) and stored("hf") > 20)
+            assert killed not in run(HOLDFAST, "status", env=notes).text, "it is alive"
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+
+    told = _NOTICE.search(run(HOLDFAST, "status", env=notes).text)
+    assert told
+    assert told[1] == killed
+    assert within(WITHIN_S, lambda: not has_lease(killed)), "the janitor ends the traffic"
+    assert 20 < stored(prefix := told[4]) <= int(told[3])
+
+    ran = run(HOLDFAST, "test", "--tags", "@WB-101", env={**notes, "HOLDFAST_RUN": following})
+    assert (ran.code, prefix in ran.text) == (0, True), ran.trouble
+    (folder,) = (folders.reports_dir() / "runs").glob(f"*-{following}")
+    assert prefix in (folder / "summary.md").read_text()
+
+    assert run(HOLDFAST, "status", "--forget", prefix, env=notes).code == 0
+    assert prefix not in run(HOLDFAST, "status", env=notes).text
