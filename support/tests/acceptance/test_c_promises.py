@@ -69,6 +69,7 @@ def test_every_promise_is_kept_and_the_report_says_so(run: Run, selection: Seque
 
 
 @pytest.mark.parametrize("sabotage", QUICK_PROOFS)
+@pytest.mark.changes("jewelry-shop/*")
 def test_a_broken_shop_turns_red_with_the_cause(run: Run, sabotage: str) -> None:
     proof = run(HOLDFAST, "prove", sabotage)
     assert proof.code == 0, proof.text[-6000:]
@@ -85,6 +86,7 @@ def _open_intents(*kinds: str) -> list[str]:
 @pytest.mark.parametrize(
     "promise", [pytest.param("JS-503", marks=pytest.mark.every_time), pytest.param("JS-511", marks=pytest.mark.killed)]
 )
+@pytest.mark.usefixtures("unharmed")
 def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise: str) -> None:
     """SIGKILL while a member is frozen, or its machine without power: within 30 s after its deadline all is back."""
     # A fault is refused while the system recovers from the one before.
