@@ -21,6 +21,7 @@ from holdfast.faults.node_agent.program.uncordon import cordoning, lifting
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
+from holdfast.kube.errors import Conflict
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
@@ -29,6 +30,7 @@ from holdfast.profiles import Profile
 _ACCOUNT = "uncordon"
 _AGAIN_S = 2.0  # seconds between two requests for an eviction that was refused
 _LIFT_S = 10.0
+_TRIES = 5  # of a cordon that other writes to the node overtake
 
 Named = tuple[str, str]  # namespace and name
 
@@ -154,13 +156,20 @@ class NodeDrained:
 
     def inject(self, cluster: Cluster) -> None:
         """The evictions go on beside the scenario."""
-        node = cluster.get("nodes", self.machine)
-        if node["spec"].get("unschedulable"):  # while the Job was armed
-            raise FaultFailed(f"somebody else has cordoned the node {self.machine} meanwhile")
-        cluster.patch("nodes", self.machine, cordoning(node, self._job.name))
+        self._cordon(cluster)
         ends = SYSTEM_CLOCK.now() + self.seconds
         self._ask(cluster)
         threading.Thread(target=self._keep_asking, args=(cluster, ends), name="drain", daemon=True).start()
+
+    def _cordon(self, cluster: Cluster) -> None:
+        for _ in range(_TRIES):
+            node = cluster.get("nodes", self.machine)
+            if node["spec"].get("unschedulable"):  # while the Job was armed
+                raise FaultFailed(f"somebody else has cordoned the node {self.machine} meanwhile")
+            with contextlib.suppress(Conflict):
+                cluster.patch("nodes", self.machine, cordoning(node, self._job.name))
+                return
+        raise FaultFailed(f"the node {self.machine} was changed by others each time that it was to be cordoned")
 
     @property
     def is_over(self) -> bool:

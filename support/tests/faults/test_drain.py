@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import threading
 from collections.abc import Iterator
 from typing import Any
@@ -192,6 +193,36 @@ def test_a_cordon_that_somebody_else_has_taken_over_stays(cluster: Any) -> None:
     cordon_by_hand(cluster)
     fault.revert(cluster)
     assert (is_cordoned(cluster), cluster.list("jobs")) == (True, [])
+
+
+@pytest.mark.parametrize(("manager", "stays"), [("kubectl", True), ("holdfast", False)])
+def test_a_cordon_that_was_renewed_under_our_annotation_stays(cluster: Any, manager: str, stays: bool) -> None:
+    fault = begun(cluster)
+    owners = [
+        {"manager": manager, "fieldsV1": {"f:spec": {"f:unschedulable": {}}}},
+        {"manager": "k3s", "fieldsV1": {"f:spec": {"f:taints": {}}}},
+    ]
+    cluster.patch("nodes", "two", {"metadata": {"managedFields": owners}})
+    fault.revert(cluster)
+    fault.verify_reverted(cluster, 1)
+    assert (is_cordoned(cluster), cluster.get("nodes", "two")["metadata"]["annotations"]) == (stays, {})
+
+
+@pytest.mark.parametrize("theirs", [True, False], ids=["a cordon", "a heartbeat"])
+def test_a_write_between_look_and_cordon(cluster: Any, monkeypatch: pytest.MonkeyPatch, theirs: bool) -> None:
+    fault, patch = armed(cluster), cluster.patch
+
+    def overtaken(*words: Any) -> Any:
+        monkeypatch.setattr(cluster, "patch", patch)
+        node = cluster.objects["nodes", None, "two"]
+        node["metadata"]["resourceVersion"], node["spec"]["unschedulable"] = "later", theirs
+        return patch(*words)
+
+    monkeypatch.setattr(cluster, "patch", overtaken)
+    with pytest.raises(FaultFailed, match="somebody else has cordoned") if theirs else contextlib.nullcontext():
+        fault.inject(cluster)
+    fault.revert(cluster)
+    assert (is_cordoned(cluster), bool(cluster.evicted())) == (theirs, not theirs)
 
 
 def test_an_empty_node_that_was_removed_needs_no_uncordon(cluster: Any) -> None:

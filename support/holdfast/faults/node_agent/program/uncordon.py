@@ -25,17 +25,19 @@ MARK = "holdfast.dev/cordoned-by"  # annotation of the node: the name of this Jo
 ADDED = "holdfast.dev/added-with-cordon"  # another: those of KEEP_NODE that the node did not have before
 # A cordon does not keep node autoscalers from removing a node that has become empty or underused.
 KEEP_NODE = ("karpenter.sh/do-not-disrupt", "cluster-autoscaler.kubernetes.io/scale-down-disabled")
+_MANAGER = "holdfast"  # the field manager of the run's writes
 _CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 _CALL_S, _LOOK_S = 5.0, 1.0
 _TROUBLE = (OSError, HTTPException, ValueError)
 
 
 def cordoning(node: Mapping[str, Any], name: str) -> dict[str, Any]:
-    """The merge patch that begins this fault's cordon. It changes no annotation of somebody else."""
+    """The merge patch that begins this fault's cordon, valid for that version of the node. Others' annotations stay."""
     notes = node["metadata"].get("annotations") or {}
     added = [key for key in KEEP_NODE if key not in notes or key in _added(notes)]
     ours = {MARK: name, ADDED: ",".join(added), **dict.fromkeys(added, "true")}
-    return {"metadata": {"annotations": ours}, "spec": {"unschedulable": True}}
+    metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": ours}
+    return {"metadata": metadata, "spec": {"unschedulable": True}}
 
 
 def _added(notes: Mapping[str, str]) -> list[str]:
@@ -49,7 +51,13 @@ def lifting(node: Mapping[str, Any], name: str) -> dict[str, Any] | None:
         return None
     removed = dict.fromkeys([MARK, ADDED, *_added(notes)])
     metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": removed}
-    return {"metadata": metadata, "spec": {"unschedulable": None}}
+    return {"metadata": metadata, "spec": {} if _is_taken_over(node) else {"unschedulable": None}}
+
+
+def _is_taken_over(node: Mapping[str, Any]) -> bool:
+    """Whether somebody else has cordoned it since: kubectl leaves our annotation on the node."""
+    others = (one for one in node["metadata"].get("managedFields") or [] if one.get("manager") != _MANAGER)
+    return any("f:unschedulable" in one.get("fieldsV1", {}).get("f:spec", {}) for one in others)
 
 
 class Node:
