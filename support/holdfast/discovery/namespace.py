@@ -10,7 +10,9 @@ from typing import Any, TypeVar
 
 from holdfast.base.waiting import Deadline
 from holdfast.discovery.hints import is_role
+from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
+from holdfast.kube.errors import Forbidden
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.routes import Route, routes_in
 from holdfast.kube.snapshot import Index, Selectors
@@ -27,7 +29,7 @@ _KINDS = (
     *(*_WORKLOADS, "pods", "services", "configmaps", "endpoints"),
     *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "replicasets", "networkpolicies"),
 )
-_OF_STORES = ("deployments", "statefulsets", "replicasets", "pods", "services", "configmaps", "poddisruptionbudgets")
+_OF_STORES = (*_WORKLOADS, "replicasets", "pods", "services", "configmaps", "endpoints", "poddisruptionbudgets")
 _GUARD_S = 30.0
 _ROUTES = ("httproutes", "ingressroutes", "routes")  # custom resources
 _ENTRANCE, _CLASSES = "entrance", "ingressclasses"
@@ -60,6 +62,11 @@ class Namespace:
 
     @cached_property
     def _indexes(self) -> dict[str, Index]:
+        return {}
+
+    @cached_property
+    def discovered(self) -> dict[str, Mapping[str, Sequence[Finding]]]:
+        """Kind of store -> workload -> its findings, as far as they were asked for."""
         return {}
 
     @cached_property
@@ -125,11 +132,14 @@ def read(cluster: Cluster, name: str) -> Namespace:
 
 
 def read_stores(cluster: Cluster, name: str) -> Namespace:
-    """As much as tells how its stores are configured. Raises ApiError: a guard must not go on without that."""
-    answers = at_once({kind: partial(listed, cluster, kind, name) for kind in _OF_STORES}, _GUARD_S)
+    """As much as tells how its stores are configured and may be read. Raises ApiError: a guard needs an answer."""
+    kinds = [*_OF_STORES, *(kind for store in KINDS.values() for kind in store.resources())]
+    answers = at_once({kind: partial(listed, cluster, kind, name) for kind in kinds}, _GUARD_S)
     for error in (one for one in answers.values() if isinstance(one, ApiError)):
-        raise error
-    return Namespace(name, {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)})
+        if not isinstance(error, Forbidden | NotFound):
+            raise error
+    unread = [f"{kind}: {one.reason}" for kind, one in answers.items() if isinstance(one, Forbidden)]
+    return Namespace(name, {kind: one for kind, one in answers.items() if not isinstance(one, ApiError)}, unread)
 
 
 def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from holdfast.discovery.namespace import Namespace
 from holdfast.kube import Json
+from holdfast.kube.workloads import mount_under
 
 _REFERENCE = re.compile(r"\$[({]?(\w+)")  # to a variable, for Kubernetes or for a shell
 
@@ -90,9 +91,10 @@ class Sources:
 
     def text_of(self, path: str) -> str | None:
         """The file at this path, if a mounted ConfigMap has it."""
+        innermost = mount_under({"spec": {"containers": [self.container]}}, self.container["name"], path)
         for mount, source in self._mounted():
             folder = mount["mountPath"].rstrip("/")
-            if "configMap" in source and f"{path}/".startswith(f"{folder}/"):
+            if "configMap" in source and mount is innermost:
                 data = self._config_map(source["configMap"].get("name", ""))
                 keys = {one["path"]: one["key"] for one in source["configMap"].get("items", [])}
                 inside = f"{mount.get('subPath', '')}{path.removeprefix(folder)}".strip("/")
@@ -112,7 +114,7 @@ class Sources:
         volumes = {one["name"]: one for one in self.pod.get("volumes", [])}
         for mount in self.container.get("volumeMounts", []):
             volume = volumes.get(mount["name"], {})
-            yield from ((mount, source) for source in volume.get("projected", {}).get("sources", [volume]))
+            yield from ((mount, source) for source in volume.get("projected", {}).get("sources") or [volume])
 
     def _config_map(self, name: str) -> Mapping[str, str]:
         return self.around.index("configmaps").by_name.get(name, {}).get("data") or {}

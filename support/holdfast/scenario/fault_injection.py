@@ -216,8 +216,9 @@ def _demand_complete(world: World) -> None:
 
     complete: ComplaintMatcher[list[Finding]] = without_complaints("every workload complete", list)
     reason = "The system is not complete, and nothing was broken on purpose"
+    scaled = any(one.autoscaler for one in world.installation.profile.entries.values())  # it may just have added pods
     try:
-        world.eventually(incomplete, complete, world.suite.limits.at_rest, reason)
+        world.eventually(incomplete, complete, FULL_STRENGTH_S if scaled else world.suite.limits.at_rest, reason)
     except Broken as broken:
         found = incomplete(Deadline(world.suite.limits.at_rest))
         raise _not_now(reason, found, " ".join(fixes(found))) from broken

@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+import contextlib
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.errors import unsafe_target
 from holdfast.base.matchers import Final
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.faults.base import Fault, reach_of
 from holdfast.faults.guards import RUSH
-from holdfast.faults.node_agent.effects import PodsCutOff
+from holdfast.faults.node_agent.effects import PodsCutOff, probed_ports
 from holdfast.findings.finding import Finding, Stops, fixes
+from holdfast.kube import ApiError, Json
+from holdfast.observer.observer import ObserverError, RespError
+from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Parts, Pod, Workload
 from holdfast.scenario.world import World
@@ -20,11 +24,9 @@ LOOK_S = 10.0  # seconds to query all members
 _NEXT_LOOK_S = 0.5
 _CONSENT = 'Or, where the data is for tests only, say so in the profile: allow: {data_loss: "..."}'
 # Kinds of fault. Any other counts as one that ends a process but keeps its pod.
-_GENTLE = {RUSH, "calls-disturbed", "database-switchover"}
-_SILENCING = {
-    *("processes-frozen", "containers-frozen", "clients-held"),
-    *("packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"),
-}
+_GENTLE = {RUSH, "calls-disturbed", "database-switchover", "cache-master-move"}
+_FREEZING = {"processes-frozen", "containers-frozen", "clients-held"}
+_SILENCING = {*_FREEZING, "packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"}
 _DELETING = {"pods-killed", "pod-deleted", "pods-deleted", "pods-evicted", "node-drained", "instances-stopped"}
 _FORETOLD = {
     Stops.FAULTS: "The {} would not come back by itself",
@@ -79,6 +81,13 @@ def demand_room(store: Workload) -> None:
         )
 
 
+def demand_room_behind(site: Installation) -> None:
+    """The same for the stores that a website uses. One that cannot be asked does not hold up its journeys."""
+    for name in site.profile.site.uses:
+        with contextlib.suppress(ApiError, ObserverError, RespError, Unknown):
+            demand_room(site.the(Workload, name))
+
+
 def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str) -> None:
     """Raises as `refusal` says when a finding speaks against what this fault does to any store of the profile.
 
@@ -88,35 +97,57 @@ def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str)
         return
     reach, profile = reach_of(fault), world.suite.profile
     named = {name for _, name in reach.pods} if reach.pods or reach.machines else {pod.name for pod in hit}
-    nodes = () if reach.pods else reach.machines
+    nodes = reach.machines if getattr(fault, "everybody", False) or not reach.pods else ()
+    parts = Parts(world.installation.cluster, profile)
     for name, entry in profile.stores.items():
-        pods = Parts(world.installation.cluster, profile).ready_pods(name)
-        if not (struck := {pod.name for pod in pods if pod.name in named or pod.node in nodes}):
+        pods = [] if _hits_sidecar(fault, entry.container) else parts.ready_pods(name)
+        if not (struck := [pod for pod in pods if pod.name in named or pod.node in nodes]):
             continue
         store, cleared = _store(world, name), (world.things.find(Cleared) or Cleared()).stops
         everybody = len(struck) == len(pods)
-        for stop in _exposure(fault, fails_over=bool(entry.failover), everybody=everybody):
+        for stop in _exposure(fault, parts, name, entry, everybody=everybody):
             found = [] if (entry.name, stop) in cleared else stopping(world, store, stop)
-            if found and (everybody or store.leading() in struck):
+            if found and (everybody or store.has_primary_among(struck)):
                 raise refusal(world, store, found, spared)
 
 
-def _exposure(fault: Fault, *, fails_over: bool, everybody: bool) -> Iterator[Stops]:
+def _hits_sidecar(fault: Fault, server: str) -> bool:
+    """Whether it ends or stops only processes of another container, such as a Sentinel beside the server."""
+    places = getattr(fault, "places", None) or [getattr(fault, "place", fault)]
+    containers = {getattr(one, "container", "") for one in places}
+    return fault.kind in (*_FREEZING, "processes-killed") and containers.isdisjoint(("", server))
+
+
+def _exposure(fault: Fault, parts: Parts, name: str, entry: StoreSection, *, everybody: bool) -> Iterator[Stops]:
     """The findings that matter if the fault hits the primary."""
-    if fails_over or fault.kind not in _SILENCING:
-        yield from (Stops.FAULTS, Stops.PRIMARY) if fails_over else (Stops.PRIMARY,)
-    if fails_over and not everybody and _splits(fault):
-        yield Stops.PARTITION
-    if fault.kind in _DELETING and (everybody or not fails_over):
+    if entry.failover:
+        yield from (Stops.FAULTS, Stops.PRIMARY)
+        watchers = (pod.ip for one in entry.companions(name) for pod in parts.ready_pods(one))
+        if not everybody and _splits(fault, watchers):
+            yield Stops.PARTITION
+    elif fault.kind not in _SILENCING or any(_restarts(fault, pod, entry.container) for pod in parts.bodies(name)):
+        yield Stops.PRIMARY
+    if fault.kind in _DELETING and (everybody or not entry.failover):
         yield Stops.OUTAGE
 
 
-def _splits(fault: Fault) -> bool:
-    """Whether what it hits loses everybody but some clients."""
+def _restarts(fault: Fault, pod: Json, container: str) -> bool:
+    """Whether the silence lasts so long that a liveness probe may end the server."""
+    for own in (one for one in pod["spec"]["containers"] if one["name"] == container and one.get("livenessProbe")):
+        probe, over_network = own["livenessProbe"], probed_ports({"spec": {"containers": [own]}}, ["livenessProbe"])
+        if fault.kind in _FREEZING or (over_network and not getattr(fault, "probed", True)):
+            return bool(fault.seconds >= probe.get("periodSeconds", 10) * (probe.get("failureThreshold", 3) - 1))
+    return False
+
+
+def _splits(fault: Fault, watchers: Iterable[str]) -> bool:
+    """Whether what it hits keeps some clients, and loses everybody else or those who would replace it."""
     if not isinstance(fault, PodsCutOff):
         return fault.kind == "machine-cut-off"
-    drops_all = any(rule["share"] == 1 and rule.keys() == {"way", "share"} for rule in fault.rules)
-    return drops_all and any(not rule["share"] and _matches_some(rule.values()) for rule in fault.rules)
+    dropping = [rule for rule in fault.rules if rule["share"] == 1]
+    if any(rule.keys() == {"way", "share"} for rule in dropping):
+        return any(not rule["share"] and _matches_some(rule.values()) for rule in fault.rules)
+    return not {one for rule in dropping for one in rule.get("addresses", ())}.isdisjoint(watchers)
 
 
 def _matches_some(values: Collection[object]) -> bool:

@@ -277,9 +277,10 @@ class Workload:
         del deadline, only
         return []
 
-    def leading(self) -> str:
-        """The name of its primary's pod; empty where all pods are alike."""
-        return ""
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Never, where all pods are alike."""
+        del pods
+        return False
 
     def never_settles(self) -> bool:
         """Whether its own settings keep `unsettled` from ever being empty: a broken promise, not a bad moment."""

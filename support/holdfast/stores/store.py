@@ -25,7 +25,7 @@ from holdfast.observer.ledger import LedgerVerdict, StoredRow
 from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.profiles import Profile
 from holdfast.profiles.section import Section
-from holdfast.profiles.stores import DATABASE, KINDS, StoreSection
+from holdfast.profiles.stores import DATABASE, StoreSection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import LOOK_S as LOOK_S
@@ -68,6 +68,7 @@ class Store(Workload, ABC):
     # What `discover` can only guess from manifests, and the store's own answers settle.
     answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
     disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
+    _room: Sequence[str] | None = None
 
     @abstractmethod
     def leadership(self, deadline: Deadline) -> Leadership:
@@ -103,7 +104,7 @@ class Store(Workload, ABC):
             rules.UNSAFE_SETTING: lambda: self.risks(deadline),
             rules.SPLIT_BRAIN: self.split_risks,
             rules.NO_VOLUME: lambda: map(Final, self.outage_risks()),
-            rules.DISK_LOW: lambda: self.room,
+            rules.DISK_LOW: self._room_at_first,
         }
         live = (
             finding
@@ -122,8 +123,7 @@ class Store(Workload, ABC):
     @cached_property
     def declared(self) -> Sequence[Finding]:
         """What `holdfast discover` finds in its manifests."""
-        kind = KINDS[self.system.profile.kind_of(self.name)]
-        return declared_of(list(kind.discover(self.around, workload.workloads(self.around))), self.entry.name)
+        return declared_of(self.around, self.system.profile.kind_of(self.name), self.entry)
 
     def split_risks(self) -> Sequence[str]:
         """The settings that lose confirmed writes only when the primary is cut off from its replicas."""
@@ -133,21 +133,33 @@ class Store(Workload, ABC):
         """What loses the data when every pod is deleted; without failover, when the primary's is."""
         return self.not_persistent(() if self.entry.failover or self.entry.least == 1 else [self.leading_pod()])
 
-    @cached_property
     def room(self) -> Sequence[str]:
-        """Where the writers would fill or evict something, as it was before they began."""
+        """Where the writers would fill or evict something."""
         pods = [] if self.system.profile.lacks.exec else self.ready_pods()
-        folder = self.data_folder(pods[0]) if pods else ""
-        return disks.nearly_full(self.system.cluster, [*map(self.place, pods)], folder, self.disk_needed)
+        folders = self._folders(pods[0]) if pods else []
+        folders = folders or ([self.entry.volume.path] if self.entry.volume else [])
+        return disks.nearly_full(self.system.cluster, [*map(self.place, pods)], folders, self.disk_needed)
+
+    def _room_at_first(self) -> Sequence[str]:
+        """Before the writers began. No `cached_property`: in Python 3.11 all stores would queue for its one lock."""
+        if self._room is None:
+            self._room = self.room()
+        return self._room
 
     def data_folder(self, pod: Pod) -> str:
         """Where a member keeps its data; empty where it does not tell this account."""
+        return next(iter(self._folders(pod)), "")
+
+    def _folders(self, pod: Pod) -> list[str]:
         with contextlib.suppress(QuestionFailed, Unknown):
-            return next(iter(self.data_folders(pod)), "")
-        return ""
+            return self.data_folders(pod)
+        return []
 
     def leading(self) -> str:
         return self.leading_pod().name
+
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        return self.leading() in [pod.name for pod in pods]
 
     def remove_own_data(self) -> str:
         """Removes what killed runs have written, while no run is at work; says what that was, or nothing."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 
@@ -10,10 +11,16 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import package_dir, shipped_dir
+from holdfast.discovery.declared import declared_of
+from holdfast.discovery.discover import discover
+from holdfast.discovery.namespace import read_stores
 from holdfast.findings.finding import Rule, Stops
+from holdfast.scenario import fault_injection
 from holdfast.scenario.fault_injection import injector
 from support.tests.components.test_one_database import world  # noqa: F401
-from support.tests.discovery.controllers import manifests
+from support.tests.controls.control import fake
+from support.tests.discovery.arrangements import NS, under_cnpg, under_patroni
+from support.tests.discovery.controllers import installed, manifests
 from support.tests.discovery.trial import Trial
 
 WORDS = {"": Stops.NOTHING, **{one.name.lower(): one for one in Stops}}
@@ -52,3 +59,34 @@ def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) 
         injector(world)
     assert (refused.value.exit_code, cluster.mutations) == (ExitCode.UNSAFE_TARGET, [])
     assert " of 3 replicas" not in str(refused.value)
+
+
+@pytest.mark.parametrize("api", [partial(under_patroni, ttl=120), partial(under_cnpg, failoverDelay=120)])
+def test_a_scenario_reads_what_discover_reads_of_a_failover_manager(api) -> None:
+    cluster = api().cluster()
+    seen = discover(cluster, NS, "test")
+    (found,) = (one for one in seen.found if one.section == "postgres")
+    around, store = read_stores(cluster, NS), fake(name=found.covers[0].name)
+    assert "slow-failover" in [one.rule.code for one in found.findings]
+    assert declared_of(around, "postgres", store) == found.findings
+
+
+def test_a_namespace_is_discovered_once_and_the_profile_knows_a_failover_better(monkeypatch) -> None:
+    around = read_stores(installed(manifests("redis-master-and-replicas")).cluster(), NS)
+    (name, *_) = sorted(one["metadata"]["name"] for one in around.all("statefulsets"))
+
+    def codes(failover: str) -> list[str]:
+        return [one.rule.code for one in declared_of(around, "redis", fake(name=name, failover=failover))]
+
+    assert "no-failover" in codes("")
+    monkeypatch.setattr("holdfast.discovery.declared.workloads", None)
+    assert "no-failover" not in codes("an operator")
+
+
+def test_pods_that_an_autoscaler_has_just_added_are_waited_for(world, monkeypatch) -> None:  # noqa: F811
+    system, waits = world.installation, []
+    monkeypatch.setattr(type(world), "eventually", lambda *words: waits.append(words[3]))
+    for autoscaler in (None, "an HPA"):
+        system.profile = fake(entries={"web": fake(autoscaler=autoscaler)})
+        fault_injection._demand_complete(world)
+    assert waits == [world.suite.limits.at_rest, fault_injection.FULL_STRENGTH_S]

@@ -116,6 +116,9 @@ class Members:
 
     def within(self, cluster: Namespace, folder: Path, account: Any = (), **entry: Any) -> World:
         """The same in a namespace of the test's own, and without a manager."""
+        for (kind, *_), body in cluster.objects.items():
+            for mount in body["spec"]["containers"][0]["volumeMounts"] if kind == "pods" else ():
+                mount["mountPath"] = str(self.folder) if mount["mountPath"] == "/data" else mount["mountPath"]
         usual = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}
         whole = {"statefulset": "db", "replicas": 2, "port": self.port, "service": "db", **entry}
         named = {"orders": whole | {"account": usual | dict(account)}}

@@ -16,7 +16,8 @@ from holdfast.kube.execution import ExecResult
 from holdfast.scenario.fault_injection import injector
 from holdfast.stores import leaders
 from holdfast.stores.postgres import rules
-from support.tests.stores.postgres_lab import Members
+from support.tests.stores.lab import SPACE
+from support.tests.stores.postgres_lab import Members, namespace
 
 OFF, ON = "SET synchronous_commit = off", "SET synchronous_commit = on"
 EARLY = "a write is confirmed before a second member has it on disk: synchronous_commit is"
@@ -137,3 +138,27 @@ def test_no_row_is_written_to_a_volume_that_is_nearly_full(
         world.installation.database.write()
     assert members.do("SELECT to_regclass('holdfast.ledger') IS NULL") == refused
     world.clean_ups.run()
+
+
+def test_an_account_that_may_not_read_the_files_leaves_no_error_in_the_log(members: Members, tmp_path: Path) -> None:
+    log = members.folder / "0.log"
+    before = log.read_text().count("permission denied")
+    assert (risks(members, tmp_path), log.read_text().count("permission denied")) == ([], before)
+
+
+@pytest.mark.parametrize(("mount", "found"), [("/", []), ("/elsewhere", ["postgres-not-on-volume"])])
+def test_a_websites_database_on_no_volume_at_all_is_not_crashed(
+    members: Members, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, mount: str, found: list[str]
+) -> None:
+    cluster = namespace(1)
+    spec = cluster.objects["pods", SPACE, "db-0"]["spec"]
+    spec["volumes"], spec["containers"][0]["volumeMounts"][0]["mountPath"] = [{"name": "data", "emptyDir": {}}], mount
+    database = members.within(cluster, tmp_path, replicas=1).installation.database
+    monkeypatch.setattr(type(database), "is_watched", False)
+    assert [one.rule.code for one in database.risks(Deadline(10))] == found
+
+
+def test_the_volume_of_the_write_ahead_log_is_asked_too(members: Members, tmp_path: Path) -> None:
+    system, asked = members.scenario(tmp_path).installation, list[str]()
+    system.cluster.answer = lambda _, words: asked.append(words[-1]) or ExecResult("", "", 0)
+    assert (system.database.room(), {Path(one).name for one in asked}) == ([], {"pg_wal"})

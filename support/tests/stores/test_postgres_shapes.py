@@ -45,11 +45,9 @@ def test_a_server_alone_whose_data_goes_with_its_pod(members: Members, tmp_path:
     cluster = namespace(1)
     database = database_in(members, cluster, tmp_path, replicas=1)
     database.system.subject = "orders"
-    assert database.risks(Deadline(10)) == ["database data is not on a persistent volume: db-0"]
-    cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"][0]["volumeMounts"][0]["mountPath"] = str(
-        members.folder
-    )
     assert database.risks(Deadline(10)) == []
+    cluster.objects["pods", SPACE, "db-0"]["spec"]["volumes"] = [{"name": "data", "emptyDir": {}}]
+    assert database.risks(Deadline(10)) == ["database data is not on a persistent volume: db-0"]
 
 
 @pytest.mark.parametrize("manager", [{}, REPMGR], ids=["no manager", "failover_by"])

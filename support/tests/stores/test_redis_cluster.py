@@ -54,6 +54,11 @@ def test_the_shard_with_the_suite_s_keys_is_the_one_that_is_looked_at(whole: Ser
     assert "cluster-node-timeout 20" in str(cache.takeover())
 
 
+def test_the_master_of_another_shard_is_a_primary_to_the_guards(whole: Servers) -> None:
+    cache = cache_of(whole)
+    assert [pod.name for pod in cache.pods() if cache.has_primary_among([pod])] == ["redis-0", "redis-1"]
+
+
 def test_the_writer_finds_the_master_of_its_slot_and_both_servers_are_read_back(whole: Servers) -> None:
     cache = cache_of(whole)
     traffic = cache.write()

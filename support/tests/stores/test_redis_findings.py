@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ from holdfast.base.waiting import Broken, Deadline
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import PodsCutOff, both_ways
 from holdfast.findings.finding import Stops
+from holdfast.kube.errors import Forbidden
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario import safety
 from holdfast.stores import leaders
@@ -58,6 +60,7 @@ def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
         ({"command": ["redis-server", "/conf/redis.conf", "--appendonly no"]}, {"redis.conf": "appendonly yes"}, True),
         (SCRIPT, {"redis.conf": "appendonly no"}, False),
         (SCRIPT, {"redis.conf": "save 900 1"}, True),
+        (SCRIPT, {"redis.conf": "save 900 1", "hook.sh": "redis-cli config set appendonly yes"}, True),
         (DIRECT, None, True),  # the file is read in the container
     ],
 )
@@ -81,12 +84,46 @@ def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
         (SCRIPT, {"master.conf": "appendonly yes", "replica.conf": "appendonly no"}, False),
         ({"command": ["redis-server", "--appendonly", "$(AOF)"], "env": [{"name": "AOF", "value": "yes"}]}, {}, True),
         (DIRECT, None, False),
+        (SCRIPT, {"master.conf": "appendonly yes", "redis.conf": "appendonly no"}, True),
+        ({"command": ["sh", "-c", "redis-server /conf/r.conf --appendonly $AOF"]}, {"r.conf": "appendonly no"}, True),
     ],
 )
 def test_a_guess_from_the_manifests_is_no_ground_for_red(
     servers: Servers, container: dict[str, Any], files: dict[str, str] | None, later: bool
 ) -> None:
     assert codes(alone(servers, container, files, later=later)) == []
+
+
+@pytest.mark.parametrize(("image", "found"), [("mirror.example/library/redis:7", 1), ("team/cache:1", 0)])
+def test_the_usual_image_without_arguments_starts_without_the_file(servers: Servers, image: str, found: int) -> None:
+    world = alone(servers, {"image": image}, {}, later=True)
+    cache, ask = world.installation.cache, world.installation.cache.ask_server
+    cache.ask_server = lambda *words: [
+        re.sub("config_file:.*", "config_file:", one) if isinstance(one, str) else one for one in ask(*words)
+    ]
+    assert codes(world) == ["redis-aof-off-at-start"] * found
+
+
+def test_a_secret_that_is_mounted_over_the_file_hides_the_config_map(servers: Servers) -> None:
+    world = alone(servers, DIRECT, {"redis.conf": "port 6379"}, later=False)
+    spec = world.installation.cluster.objects["statefulsets", SPACE, "redis"]["spec"]["template"]["spec"]
+    spec["volumes"] += [{"name": "own", "secret": {"secretName": "own"}}, {"name": "x", "projected": {"sources": None}}]
+    own = {"name": "own", "mountPath": "/conf/redis.conf", "subPath": "redis.conf"}
+    spec["containers"][0]["volumeMounts"] += [own, {"name": "x", "mountPath": "/x"}]
+    assert codes(world) == []
+
+
+def test_an_account_that_may_not_list_config_maps_goes_by_the_server(servers: Servers) -> None:
+    world = alone(servers, DIRECT, {"redis.conf": "port 6379"}, later=True)
+    cluster, allowed = world.installation.cluster, world.installation.cluster.list
+
+    def listing(kind: str, *more: Any, **named: Any) -> Any:
+        if kind in ("configmaps", "poddisruptionbudgets"):
+            raise Forbidden(403, "Forbidden", kind)
+        return allowed(kind, *more, **named)
+
+    cluster.list = listing
+    assert codes(world) == ["redis-aof-off-at-start"]
 
 
 def test_a_restart_that_would_evict_is_a_loss(servers: Servers) -> None:

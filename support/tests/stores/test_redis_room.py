@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.stores.redis.answering import facts_of
+from holdfast.stores.redis.durability import keep_value
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, write
 from support.tests.stores.redis_lab import Servers, namespace
@@ -42,6 +43,12 @@ def test_nothing_is_written_where_the_room_is_scarce(servers: Servers, policy: s
         cache.write()
     assert (refused.value.exit_code, keys(servers)) == (ExitCode.UNSAFE_TARGET, (2000, 0))
     assert "redis-memory-low" in [one.rule.code for one in cache.findings(Deadline(10))]
+
+
+def test_nor_is_a_single_value(servers: Servers) -> None:
+    with pytest.raises(Refusal, match="redis-memory-low"):
+        keep_value(crowded(servers, 300_000))
+    assert keys(servers) == (2000, 0)
 
 
 def test_the_limit_of_the_container_counts_as_well(servers: Servers) -> None:

@@ -15,6 +15,7 @@ from holdfast.clients.sql import Account, QuestionFailed, Row, SqlClient
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.findings.finding import Stops, as_findings
+from holdfast.kube.workloads import mount_under
 from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
@@ -159,7 +160,8 @@ class Postgres(Store):
             if not (pods := self.ready_pods()):
                 raise Unknown(f"no member of {self.name} is ready to tell its settings")
             primary = self.leading_pod() if pods[1:] else pods[0]
-            lost = [] if self.entry.failover or not self.is_watched else self.not_persistent([primary])
+            counts = not self.entry.failover and (self.is_watched or self._on_no_volume(primary))
+            lost = self.not_persistent([primary]) if counts else []
             return self._losses(primary, [], [rules.NO_VOLUME.found(one, "PG-111") for one in lost], replicated=False)
         view = self.view(deadline)
         if view.leader is None or view.leader.follows is None:
@@ -169,6 +171,11 @@ class Postgres(Store):
         by_setting = view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
         behind = [rules.ASYNCHRONOUS.found(one, "PG-104", passing=not by_setting) for one in asynchrony_in(view)]
         return self._losses(view.leader.pod, replicas, behind)
+
+    def _on_no_volume(self, pod: Pod) -> bool:
+        """Not even on an emptyDir: then a crash loses the data, too."""
+        folder, body = self.data_folder(pod), self.system.cluster.get("pods", pod.name, self.system.namespace)
+        return bool(folder) and mount_under(body, self.entry.container, folder) is None
 
     def demand_access(self) -> None:
         """AccessDenied: if a member keeps the suite out."""

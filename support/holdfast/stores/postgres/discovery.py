@@ -34,7 +34,7 @@ UNPUBLISHED = "no publication of its database may take in new tables"
 _NO_FAILOVER = general.NO_FAILOVER.found(
     "nothing fails it over: writes stop until its primary is back", "PG-102, PG-103"
 )
-_SETTING = r"(fsync|synchronous[_-]commit)\s*=\s*['\"]?(\w+)"
+_SETTING = r"(fsync|synchronous[_-]commit)[ \t=]+['\"]?(\w+)"
 _OFF = ("off", "false", "no", "0")
 
 
@@ -112,10 +112,10 @@ def _unsafe_at_start(one: Workload, server: Json, endangered: str) -> Iterator[F
     """By the lines of its files, and by its arguments, which override them."""
     sources = one.sources(server)
     said = [
-        *re.findall(rf"(?m)^\s*{_SETTING}", sources.files()),
+        *re.findall(rf"(?mi)^\s*{_SETTING}", sources.files()),
         *re.findall(rf"(?:-c\s*|--){_SETTING}", sources.command),
     ]
-    for name, value in {name.replace("-", "_"): value.lower() for name, value in said}.items():
+    for name, value in {name.lower().replace("-", "_"): value.lower() for name, value in said}.items():
         if value in _OFF:
             yield rules.UNSAFE_AT_START.found(f"it starts with {name} {value}: a crash loses writes", endangered)
 

@@ -15,7 +15,7 @@ from holdfast.stores.postgres import rules
 _ASK_S = 3.0  # seconds; catalogues answer in milliseconds
 _SHOWN = 3  # unlogged tables of one database
 _COMMIT = "synchronous_commit"
-_ON = ("on", "true", "yes", "1", "remote_apply")
+_ON = ("on", "true", "yes", "1", "t", "y", "remote_apply")
 _ON_OWN_DISK = (*_ON, "local", "remote_write")  # enough where no replica takes over
 # Every setting that is in force for some role that may log in to some database; one of a higher rank overrides it.
 # The server's value is NULL where this session has one of its own, which hides it.
@@ -48,6 +48,11 @@ _CONFIGURED = """
 SELECT pg_read_file('postmaster.opts') AS options, coalesce(
   (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit' ORDER BY seqno DESC LIMIT 1), 'on'
 ) AS value
+"""
+# Asked first: a denied query is an ERROR in the server's log, which may page its team.
+_MAY_READ_FILES = """
+SELECT has_table_privilege('pg_file_settings', 'SELECT')
+  AND has_function_privilege('pg_show_all_file_settings()', 'EXECUTE')
 """
 # The same two as a restart would read them, for a superuser.
 _IN_FILES = """
@@ -97,10 +102,11 @@ def risks_of(
         for one in read_settings(sql, pod.ip, server):
             settings.append(revealed(one, sql, pod.ip, map(sql_in, databases)) if one.value is None else one)
         try:
-            rows = sql.ask(pod.ip, _IN_FILES, within=_ASK_S)
+            may = sql.value(pod.ip, _MAY_READ_FILES, within=_ASK_S)
+            rows = sql.ask(pod.ip, _IN_FILES, within=_ASK_S) if may else []
         except QuestionFailed:
-            in_files += declared
-            continue
+            may, rows = False, []
+        in_files += () if may else declared
         risks = (Setting(row["name"], row["value"], server).risk(replicated=replicated) for row in rows)
         in_files += [rules.UNSAFE_AT_START.found(f"after a restart {risk}", promise) for risk in risks if risk]
     live = [rules.EARLY_COMMIT.found(risk, promise) for one in settings if (risk := one.risk(replicated=replicated))]

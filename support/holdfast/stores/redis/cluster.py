@@ -203,6 +203,10 @@ class Redis(Answering, Store):
     def holders(self) -> list[Pod]:
         return [one.pod for one in self.view().servers] if self.entry.cluster else super().holders()
 
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """In Cluster mode, the master of any shard. A server that does not tell may be one."""
+        return any(self._server(pod).role != "slave" for pod in pods)
+
     def followers(self) -> list[Pod]:
         holders = {pod.uid for pod in self.holders()}
         return [pod for pod in super().followers() if pod.uid in holders]

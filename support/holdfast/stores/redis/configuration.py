@@ -15,6 +15,8 @@ from holdfast.stores.redis import rules, start
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
 _USUAL_SILENCE_MS = 30000
 _PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)|--")
+_AFTER_START = re.compile(r"(?i)\bconfig\s+set\s+appendonly\s+\S+")  # as in a hook or a probe's script
+_STOCK = re.compile(r"(.*/)?(redis|valkey)([:@].*)?")  # images whose own command sets nothing
 CUT_OFF, CUT_OFF_S = "RD-110", 15  # the promise of a master that is cut off, and the seconds that it allows
 
 
@@ -24,7 +26,7 @@ class Configuration:
     def __init__(self, workload: Workload, container: Json, *, sentinel: bool = False) -> None:
         self._workload, self._container, self._sentinel = workload, container, sentinel
         foreign = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
-        self._sources, self._text = workload.sources(container), workload.text(container, foreign)
+        self._sources, self._text = workload.sources(container), _AFTER_START.sub("", workload.text(container, foreign))
         self._exact = start.directives(self._sources)
 
     def said(self, words: str) -> str:
@@ -37,10 +39,23 @@ class Configuration:
         if self._exact is not None:
             value = self._exact.get(directive, default)
         else:  # a script may choose among several, or include more
-            variable = "|_AOF_ENABLED=" if directive == "appendonly" else ""
-            values = set(re.findall(rf"(?:(?<![\w.]){directive}{_SPACE}{variable})([^\s\"']+)", self._text))
+            values = self._values(directive)
             value = values.pop() if len(values) == 1 and not re.search(r"\binclude\s", self._text) else ""
         return value if re.fullmatch(r"[\w-]+", value) else ""
+
+    def _values(self, directive: str) -> set[str]:
+        variable = "|_AOF_ENABLED=" if directive == "appendonly" else ""
+        return set(re.findall(rf"(?:(?<![\w.]){directive}{_SPACE}{variable})([^\s\"']+)", self._text))
+
+    @property
+    def may_append(self) -> bool:
+        """Whether anything in its manifests may switch the append-only file on at the start."""
+        return bool(self._values("appendonly") - {"no"})
+
+    @property
+    def is_stock(self) -> bool:
+        """Whether it is the usual image with the image's own command."""
+        return not self._sources.command and bool(_STOCK.fullmatch(self._container.get("image", "")))
 
     @property
     def shows_arguments(self) -> bool:

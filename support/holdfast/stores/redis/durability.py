@@ -14,6 +14,7 @@ from holdfast.report.attach import attach_table
 from holdfast.scenario.comparison import Compared
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import demand_room
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.leaders import refuse_loss
@@ -150,6 +151,7 @@ class ServerLosses:
 
 def keep_value(world: World) -> KeptValue:
     """Writes a value to the master and waits until every server has it. Raises Broken when that does not come."""
+    demand_room(redis_of(world.installation))
     name = redis_of(world.installation).key(f"kept:{secrets.token_hex(4)}")  # eight digits: no two scenarios meet
     world.register("remove the value", lambda: remove(redis_of(world.installation), [name]))
     return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)

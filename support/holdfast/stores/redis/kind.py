@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from functools import cached_property
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline, Unknown
@@ -54,10 +53,9 @@ class RedisStore(Redis):
         """None beyond `risks`: a master without its file takes the replicas' data with it."""
         return ()
 
-    @cached_property
     def room(self) -> Sequence[str]:
         """In its memory, too."""
-        return [*memory.too_little(self), *super().room]
+        return [*memory.too_little(self), *super().room()]
 
     def write(self) -> Traffic:
         demand_room(self)

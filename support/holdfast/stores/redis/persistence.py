@@ -97,10 +97,11 @@ def _starts_without_file(redis: Redis, pod: Pod, facts: Mapping[str, str], told:
     )
     if not (rewritten and any(map(_CHANGED.fullmatch, facts))):  # switching it on writes it anew
         return False
-    if told and told.appends:
-        return told.appends == "no"
-    file = facts.get("config_file", "").strip()
-    lines = start.in_lines([f"include {file}"], lambda path: _read(redis, pod, path)) if file else None
+    if told and (told.may_append or told.appends):
+        return not told.may_append
+    if not (file := facts.get("config_file", "").strip()):
+        return bool(told and told.is_stock)
+    lines = start.in_lines([f"include {file}"], lambda path: _read(redis, pod, path))
     # A script in the image may add arguments: then only a file that says "no" counts.
     return lines is not None and lines.get("appendonly", "no" if told and told.shows_arguments else "") == "no"
 

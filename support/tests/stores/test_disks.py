@@ -1,0 +1,39 @@
+"""What `df` tells of a store's volumes."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from holdfast.faults.processes import Place
+from holdfast.kube.execution import ExecResult
+from holdfast.stores.disks import nearly_full
+from support.tests.controls.control import fake
+
+PLACES = [Place("shop", "db-0", "db")]
+
+
+@pytest.mark.parametrize(
+    ("lines", "full"),
+    [
+        ("/dev/a 900000 1 800000 1% /data\n/dev/b 900000 899000 1000 100% /wal", ["/wal"]),
+        ("//files/our share 900000 899000 1000 100% /my data", ["/my data"]),
+        ("/dev/a 900000 900400 -400 101% /data", ["/data"]),
+        ("fuse 0 0 0 - /data\nfuse 0 0 0 0% /wal", []),
+    ],
+)
+def test_each_volume_counts_that_keeps_a_count(lines: str, full: list[str]) -> None:
+    told = ExecResult(f"Filesystem 1024-blocks Used Available Capacity Mounted on\n{lines}\n", "", 0)
+    found = nearly_full(fake(exec=lambda *_, **__: told), PLACES, ["/data", "/data/pg_wal"], 2**24)
+    assert [one.partition(" free in ")[2].partition(",")[0] for one in found] == full
+
+
+def test_the_real_program_is_understood_also_where_a_folder_is_missing(tmp_path: Path) -> None:
+    def run(_: str, __: str, words: list[str], container: str) -> ExecResult:
+        done = subprocess.run(words, capture_output=True, text=True, check=False)
+        return ExecResult(done.stdout, done.stderr, done.returncode)
+
+    folders = [str(tmp_path), str(tmp_path / "missing")]
+    assert [len(nearly_full(fake(exec=run), PLACES, folders, needed)) for needed in (1, 2**62)] == [0, 1]

@@ -1,0 +1,66 @@
+"""Which faults reach the primary of a real Redis that is at risk, whatever they were aimed at."""
+
+from __future__ import annotations
+
+from contextlib import nullcontext
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.drain import NodeDrained
+from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff, both_ways
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.stores.redis.switchover import SentinelFailover
+from support.tests.controls.control import fake
+from support.tests.stores.lab import ADDRESSES, SPACE
+from support.tests.stores.redis_lab import Servers, namespace
+from support.tests.stores.test_redis_findings import harmless, watched
+
+SERVER, SIDECAR = Place(SPACE, "redis-0", "redis"), Place(SPACE, "redis-0", "sentinel")
+
+
+def judged(world: Any, fault: Any, code: str) -> None:
+    with pytest.raises(Refusal, match=code) if code else nullcontext():
+        harmless(world, fault)
+
+
+def test_a_drain_of_everybody_spares_a_primary_that_is_not_among_the_systems_pods(servers: Servers) -> None:
+    world = watched(servers, "")
+    drain = NodeDrained(fake(run="run", source=None), "one", SPACE, ["web-0"], 60)
+    judged(world, drain, "")
+    drain.everybody = True
+    judged(world, drain, "redis-no-aof")
+
+
+def test_a_sentinel_beside_the_master_may_be_hit(servers: Servers) -> None:
+    world = watched(servers, "")
+    for place, code in ((SIDECAR, ""), (SERVER, "redis-no-aof")):
+        judged(world, ProcessesKilled(place, []), code)
+        judged(world, ProcessesFrozen([place], [], 30), code)
+        judged(world, ContainersFrozen(fake(), SPACE, [place.pod], 30, place.container), code)
+    judged(world, SentinelFailover(SIDECAR, "mymaster", list), "")
+
+
+def test_a_master_that_is_cut_off_from_its_sentinels_is_replaced_while_clients_reach_it(servers: Servers) -> None:
+    world = watched(servers, "appendonly yes")
+    for others, code in ((list(ADDRESSES), "redis-writes-without-replica"), (["10.0.0.9"], "")):
+        judged(world, PodsCutOff(fake(), SPACE, ["redis-0"], 60, "cut off", both_ways(1, addresses=others)), code)
+
+
+def test_a_silence_that_a_liveness_probe_ends_is_a_crash(servers: Servers) -> None:
+    servers.replicate("", ADDRESSES[:1])
+    world = servers.within(namespace(ADDRESSES[:1]))
+    (container,) = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
+    hang = ProcessesFrozen([SERVER], [], 30)
+    cut = PodsCutOff(fake(), SPACE, ["redis-0"], 30, "cut off", both_ways(1), probed=False)
+    for probe, of_hang, of_cut in (
+        (None, "", ""),
+        ({"exec": {"command": ["ping"]}, "periodSeconds": 60}, "", ""),
+        ({"exec": {"command": ["ping"]}}, "redis-no-aof", ""),
+        ({"tcpSocket": {"port": 6379}}, "redis-no-aof", "redis-no-aof"),
+    ):
+        container |= {"livenessProbe": probe} if probe else {}
+        judged(world, hang, of_hang)
+        judged(world, cut, of_cut)
