@@ -211,11 +211,12 @@ class Postgres(Store):
 
     def view(self, deadline: Deadline) -> ClusterView:
         """All sources, each asked anew, none longer than a few seconds."""
+        del deadline  # a member that was given only its last milliseconds would look silent
         named, behind, unanswered = self._leading()
         address = behind[0] if len(behind) == 1 else ""
         replication = self._replication(address)
         return ClusterView(
-            members=self._members(deadline),
+            members=self._members(),
             record_leader=named,
             record_address=address,
             sync_follower=self._synchronous(lambda: replication),
@@ -310,7 +311,7 @@ class Postgres(Store):
         started = self.own_sql.value(self.leader_address, WHO, within=_ASK_S)
         self._way.proven, pods = True, self.pods()
         for pod in () if started in self.aliases else pods:
-            self._member(pod, Deadline(_ASK_S))
+            self._member(pod)
         return [pod.ip for pod in pods if pod.name == self.aliases.get(started)]
 
     def _synchronous(self, replication: Callable[[], Sequence[Row]]) -> str:
@@ -322,8 +323,8 @@ class Postgres(Store):
         if not self._access.proven and (refused := authentication.turned_away(self.name, who, self._reader, error)):
             raise refused from error
 
-    def _members(self, deadline: Deadline) -> list[Member]:
-        members = [self._member(pod, deadline) for pod in self.pods() if not pod.leaving]
+    def _members(self) -> list[Member]:
+        members = [self._member(pod) for pod in self.pods() if not pod.leaving]
         if sum(member.follows is False for member in members) > 1:
             return members  # two primaries break the promise, even if another member denies access
         silent = {member.name: member.error for member in members if member.follows is None}
@@ -335,9 +336,9 @@ class Postgres(Store):
         )
         return members
 
-    def _member(self, pod: Pod, deadline: Deadline) -> Member:
+    def _member(self, pod: Pod) -> Member:
         label = pod.labels.get(self.roles[0], "")
-        names, unsaid = self.manager.named_by(pod, deadline.left(at_most=_ASK_S) or _ASK_S)
+        names, unsaid = self.manager.named_by(pod, _ASK_S)
         try:
             own = self.sql.ask(pod.ip, OWN_VIEW, within=_ASK_S)[0]
         except QuestionFailed as error:
