@@ -20,11 +20,19 @@ spec:
   template:
     metadata: {labels: {app: site}}
     spec:
-      terminationGracePeriodSeconds: 4
+      terminationGracePeriodSeconds: 6
       containers:
         - name: site
           image: {{ required "image" .Values.image }}
           imagePullPolicy: Never
-          command: [python3, -m, http.server, "8080", --directory, /tmp]
+          workingDir: /tmp
+          command:
+            - python3
+            - -c
+            - |
+              from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+              ThreadingHTTPServer.request_queue_size = 512  # the default of 5 drops a burst of connections
+              ThreadingHTTPServer(("", 8080), SimpleHTTPRequestHandler).serve_forever()
+          lifecycle: {preStop: {sleep: {seconds: 4}}}
           ports: [{name: http, containerPort: 8080}]
           readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1, timeoutSeconds: 5}
