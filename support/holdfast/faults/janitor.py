@@ -7,12 +7,12 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
-from holdfast.faults import intents
+from holdfast.faults import intents, janitor_tolerations
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.instances import Instance
-from holdfast.observer.rollout import await_ready
+from holdfast.observer.rollout import NoRoom, await_ready
 from holdfast.observer.workload import Workload
 from holdfast.profiles.observer import Source
 
@@ -44,7 +44,12 @@ def ensure(
 
     with WORKLOAD.installing(cluster, name, source, [system_namespace], needed=has_work) as made:
         made.instance.join({system_namespace: ()}, shrink=False)
-        _await(made.instance, within)
+        try:
+            _await(made.instance, within)
+        except NoRoom:
+            if not janitor_tolerations.extend(made.instance, system_namespace):
+                raise
+            _await(made.instance, within)
     for body in [*_role(system_namespace, released), *(_node_reader() if machines else [])]:
         if not _there(cluster, body):
             cluster.apply(body)

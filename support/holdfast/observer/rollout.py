@@ -116,7 +116,8 @@ def _hopeless(instance: Instance, role: str, pod: Json, passed: float) -> NotIns
     begin = f"The suite's {role} does not run, because"
     for one in pod["status"].get("conditions", []):
         if one.get("reason") == "Unschedulable" and not _gets_a_node(instance, pod, passed):
-            remedy = "It needs a Linux node with room for its requests."
+            remedy = "It needs a Linux node with room for its requests"
+            remedy += "." if instance.kind == DAEMONSETS else ", and no taint that your pods do not tolerate by name."
             return NoRoom(f"{begin} it cannot be scheduled ({one.get('message', '').rstrip('.')}). {remedy}")
     for container in pod["status"].get("containerStatuses") or []:
         waiting = (container.get("state") or {}).get("waiting", {})

@@ -265,6 +265,31 @@ def test_the_janitor_waits_for_room_only_if_an_autoscaler_brings_a_node(
         janitor.ensure(api.cluster(), Source(), "shop", 0)
 
 
+@pytest.mark.parametrize("room", [True, False], ids=["an untainted node", "none"])
+def test_the_janitor_follows_the_profiles_pods_onto_tainted_nodes_only_if_it_must(
+    api: Nodes, monkeypatch: pytest.MonkeyPatch, room: bool
+) -> None:
+    monkeypatch.setattr(rollout, "_SCALE_UP_S", -1.0)
+    pool = {"key": "pool", "value": "shop", "effect": "NoSchedule"}
+    emptied = [{"key": key, "effect": "NoSchedule"} for key in ("node.kubernetes.io/unschedulable", "upgrade")]
+    api.node("n010", spec={"taints": [pool, *emptied]})
+    team(api, "shop", "n010")
+    tolerated = [{"key": "pool"}, {"key": "gpu"}, {"key": emptied[0]["key"]}, {"operator": "Exists"}]
+    api.get("pods", "app-n010", "shop")["spec"]["tolerations"] = tolerated
+
+    def added() -> list[dict]:
+        (body,) = api.all("deployments").values()
+        return body["spec"]["template"]["spec"]["tolerations"][1:]
+
+    def schedule(*_: str) -> None:
+        for pod in api.all("pods").values():
+            pod["status"] = READY if room or added() else FULL
+
+    api.before = schedule
+    janitor.ensure(api.cluster(), Source(), "shop", NEVER)
+    assert added() == ([] if room else [pool | {"operator": "Equal"}])
+
+
 CRASHED = {"restartCount": 2, "lastState": {"terminated": {"exitCode": 1, "message": "...\nno pq wrapper available"}}}
 REBOOTED = {"restartCount": 2, "lastState": {"terminated": {"exitCode": 255}}}
 

@@ -45,7 +45,7 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 2
       nodeSelector: {kubernetes.io/os: linux}
-      # No other taint: it would return to a node that is being emptied, and block the upgrade of its node group.
+      # Not every taint: it would return to a node that is being emptied, and block the upgrade of its node group.
       tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
       affinity:
         nodeAffinity:
