@@ -136,6 +136,17 @@ def test_a_deployment_during_the_fault_stays_and_ends_the_verdict(cluster, fault
     assert repr(app.state()).replace(app.name, twin.name) == repr(twin.state())
 
 
+@pytest.mark.parametrize("replicas", [0, 2], ids=["a release", "a size"])
+def test_an_apply_of_the_live_object_does_not_make_the_fault_last(cluster, faults, end, replicas):
+    app = App(cluster, replicas=replicas)
+    faults.inject(ScaledDown(LAB, "deployments", app.name, [], 60) if replicas else app.released())
+    app.spec = app.read()["spec"]
+    app.apply()
+    end()
+    assert app.state()[0] == app.before[0]
+    assert app.state()[1].keys() == {"team (Apply)"}
+
+
 def test_what_others_add_beside_the_fault_stays(cluster, faults, end):
     app = App(cluster)
     faults.inject(app.released())

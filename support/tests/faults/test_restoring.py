@@ -44,6 +44,13 @@ def test_what_an_autoscaler_has_set_meanwhile_stays():
     assert written({"replicas": 5}, [HELM_ROBBED, autoscaler], SCALED) == []
 
 
+@pytest.mark.parametrize("holder", ["holdfast", "before-first-apply"])
+def test_a_manager_that_has_only_applied_the_live_value_does_not_keep_the_fault(holder):
+    """As Argo CD does with RespectIgnoreDifferences."""
+    managers = [HELM_ROBBED, entry(holder, REPLICAS), entry("argocd-controller", REPLICAS, "Apply")]
+    assert written({"replicas": 0}, managers, SCALED)[0] == {"/spec/replicas": 3}
+
+
 def test_a_record_without_owners_releases_the_field():
     writes = written({"replicas": 0}, [HELM_ROBBED, entry("holdfast", REPLICAS)], {"uid": "u", "patch": [BACK]})
     assert writes == [{"/spec/replicas": 3}, {"/metadata/managedFields": [HELM_ROBBED]}]

@@ -18,6 +18,7 @@ from .api import Json, is_ready
 Field = tuple[str, ...]  # as in managedFields: ("f:spec", "f:containers", 'k:{"name":"web"}', "f:image")
 
 MANAGER = "holdfast"  # the field manager that every write of a fault and of its revert must name
+_UNTRACKED = "before-first-apply"  # gets all fields, the fault's too, when an object without managers is applied
 _TRIES = 8  # of one write, while a controller keeps updating the object's status
 _MISSING: Any = object()
 
@@ -104,17 +105,19 @@ class _Merge:
     """Who owns the fields below one path now."""
 
     ours: set[Field]
-    theirs: set[Field]
+    theirs: set[Field]  # theirs alone: who applies the fault's value, as read from the live object, only shares it
     known: set[Field]  # also those that were owned before the fault
     meddled: bool  # whether another manager has written there since
 
     @classmethod
     def of(cls, body: Json, remedy: Mapping[str, Any], scope: Field) -> _Merge:
         entries, before = body["metadata"].get("managedFields") or [], remedy.get("owners")
-        others = [one for one in entries if not is_ours(one) and _below(fields_of(one), scope)]
+        untracked = not any(one.get("manager") == _UNTRACKED for one in before or [])
+        own = [one for one in entries if is_ours(one) or (untracked and one.get("manager") == _UNTRACKED)]
+        others = [one for one in entries if one not in own and _below(fields_of(one), scope)]
         times = {_identity(one): one.get("time") for one in before or []}
         meddled = before is not None and any(times.get(_identity(one)) != one.get("time") for one in others)
-        return cls(_union(filter(is_ours, entries)), _union(others), _union([*entries, *(before or [])]), meddled)
+        return cls(_union(own), _union(others) - _union(own), _union([*entries, *(before or [])]), meddled)
 
     def back(self, path: Field, before: Any, now: Any, sets: Any) -> Any:
         """The value that a field is to have. `sets` is what the fault has asked for there."""
