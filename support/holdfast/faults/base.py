@@ -222,7 +222,10 @@ class FaultRunner:
     def demand_effect(self) -> None:
         """Raises Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
         for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
-            if (names := self._undone(injection.fault)) and not self._stop.tripped:
+            later = self.open[self.open.index(injection) + 1 :]
+            overlaid = {name for name, *_ in _patched([injection]) & _patched(later)}  # the later fault watches these
+            names = [name for name in self._undone(injection.fault) if name not in overlaid]
+            if names and not self._stop.tripped:
                 _refuse_reverted(names)
 
     @contextlib.contextmanager
@@ -282,6 +285,12 @@ class FaultRunner:
             if getattr(fault, "defective", False):
                 fault.verify_reverted(self._cluster, within)
             intents.remove(self._cluster, intent.name)
+
+
+def _patched(injections: Sequence[Injection]) -> set[tuple[str, str, str]]:
+    """Name, kind and path of what these faults have changed."""
+    remedies = (one for injection in injections for one in injection.remedies if isinstance(one, ByPatch))
+    return {(one.name, one.kind, step["path"]) for one in remedies for step in one.patch}
 
 
 def reach_of(fault: Fault) -> Reach:

@@ -1,0 +1,18 @@
+"""Two faults of one scenario that change the same field."""
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.faults.sizes import ScaledDown
+from support.tests.faults.test_faults_releases import deployed, runner
+
+
+def test_the_second_is_not_taken_for_gitops_and_gitops_is_still_noticed() -> None:
+    cluster = deployed()
+    faults = runner(cluster)
+    faults.inject(ScaledDown("shop", "deployments", "till", [], 40, 1), within=0.1)
+    faults.inject(ScaledDown("shop", "deployments", "till", [], 40), within=0.1, alongside=True)
+    faults.demand_effect()
+    cluster.objects["deployments", "shop", "till"]["spec"]["replicas"] = 2
+    with pytest.raises(Refusal, match="somebody else has put till back"):
+        faults.demand_effect()
