@@ -39,11 +39,13 @@ class Agents:
         """For a node to which a pod has moved. Raises NotInstalled, ApiError."""
         if node not in Placement.of(self.instance.cluster, ()).fit:
             raise NotInstalled("it is no Linux node that runs DaemonSets")
+        found = self.instance.read()
         self.instance.join({}, shrink=False, also=[node])
         try:
             await_ready(self.instance, WORKLOAD.role, self.within, [node])
         except NotInstalled:
-            self.instance.join({}, shrink=False, without=[node])
+            if found and node not in nodes_of(found):  # else it is another run's, and holds what that has recorded
+                self.instance.join({}, shrink=False, without=[node])
             raise
         self.nodes.add(node)
 
@@ -55,14 +57,15 @@ def install(
     placement, name = Placement.of(cluster, profiles), token.usable_name(cluster, WORKLOAD.name_for(source))
     with WORKLOAD.installing(cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)) as made:
 
-        def join(others: Collection[str], without: Collection[str]) -> set[str]:
+        def join(others: Collection[str], without: Collection[str], *, first: bool = False) -> set[str]:
+            """After a wait, another run may have begun."""
             users = {home: {*nodes, *others} & placement.fit for home, nodes in placement.hosting.items()}
-            made.instance.join(users, shrink=made.alone and bool(users), also=others, without=without)
+            made.instance.join(users, shrink=first and made.alone and bool(users), also=others, without=without)
             return ({*others, *placement.busy} & placement.fit) - {*without}
 
         full: set[str] = set()
         for attempt in range(1, _ROUNDS + 1):
-            nodes = join(others := placement.others(nodes_of(made.found), full), full)
+            nodes = join(others := placement.others(nodes_of(made.found), full), full, first=attempt == 1)
             try:
                 rollout = await_ready(made.instance, WORKLOAD.role, within, nodes, hasty=hasty)
                 break

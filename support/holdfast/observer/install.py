@@ -47,6 +47,16 @@ def ensure_namespace(cluster: Cluster) -> None:
             cluster.patch("namespaces", NAMESPACE, {"metadata": {"labels": MANAGED}})
 
 
+def has_namespace(cluster: Cluster, name: str = NAMESPACE) -> bool:
+    """Whether it is there and is not being deleted; also if the account may not look. Raises ApiError."""
+    try:
+        return "deletionTimestamp" not in cluster.get("namespaces", name)["metadata"]
+    except NotFound:
+        return False
+    except Forbidden:
+        return True
+
+
 def why_refused(cluster: Cluster, owner: Json) -> str:
     """The API server's message if it rejects the pods of a workload or Job; else empty."""
     conditions = owner.get("status", {}).get("conditions", [])

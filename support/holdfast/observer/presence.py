@@ -74,10 +74,14 @@ class Presence:
         Raises ApiError, NotInstalled.
         """
         self._said["uses"] = sorted({*self._said["uses"], workload})
+        return self.after_removers()
+
+    def after_removers(self, only: Collection[str] | None = None) -> list[Entry]:
+        """Waits for all removers, or `only` these; returns the other live entries. Raises ApiError, NotInstalled."""
         deadline = Deadline(_REMOVAL_S)
         while True:
             others = [one for one in self.renew() if one.alive]
-            if not any(one.removes for one in others):
+            if not any(one.removes and (only is None or one.run in only) for one in others):
                 return others
             if deadline.over:
                 raise NotInstalled("`holdfast uninstall` is at work in this cluster. Start again when it has ended.")
@@ -133,10 +137,16 @@ def installing(cluster: Cluster, namespaces: Collection[str]) -> Iterator[Presen
 
 
 @contextlib.contextmanager
-def removing(cluster: Cluster) -> Iterator[list[Entry]]:
-    """Gives the live runs. Any other waits for the end of the block before it uses a workload. Raises ApiError."""
-    with _during(Presence(cluster, "", removes=True)) as presence:
-        yield [one for one in presence.renew() if one.alive and not one.removes]
+def removing(cluster: Cluster, *, in_turn: bool = False) -> Iterator[list[Entry]]:
+    """Gives the live runs. Any other waits for the end of the block before it uses a workload. Raises ApiError.
+
+    `in_turn`: it begins when the removers that came first have ended, or raises NotInstalled.
+    """
+    with _during(Presence(cluster, f"removal-{secrets.token_hex(3)}", removes=True)) as presence:
+        others = presence.renew()
+        if in_turn and (first := {one.run for one in others if one.removes}):
+            others = presence.after_removers(first)
+        yield [one for one in others if one.alive and not one.removes]
 
 
 def entries(cluster: Cluster) -> list[Entry]:

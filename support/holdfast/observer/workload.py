@@ -24,7 +24,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound
 from holdfast.observer import presence
-from holdfast.observer.install import INSTANCE, MANAGED, NAMESPACE, NotInstalled, ensure_namespace
+from holdfast.observer.install import INSTANCE, MANAGED, NAMESPACE, NotInstalled, ensure_namespace, has_namespace
 from holdfast.observer.instances import Instance, installed, stopped, users_of
 from holdfast.profiles.observer import OWN_IMAGE, Source
 from holdfast.profiles.stores import KINDS
@@ -93,7 +93,7 @@ class Workload:
                 _withdraw(instance, present, namespaces, needed, error)
                 raise
             with contextlib.suppress(ApiError):  # the next run tries again
-                self._retire(instance, namespaces)
+                self._retire(instance, namespaces, is_new=not users_of(found).keys() >= {*namespaces})
 
     def _make(self, instance: Instance, source: Source, prepare: Callable[[Json], None]) -> Json:
         cluster = instance.cluster
@@ -107,15 +107,23 @@ class Workload:
         asked = {"metadata": {"annotations": {_ASKED: cluster.now().isoformat()}}}
         return cluster.patch(self.kind, instance.name, asked, NAMESPACE)
 
-    def _retire(self, current: Instance, namespaces: Collection[str]) -> None:
-        """Accounts of one team may differ in where they keep the token: such twins do not supersede each other."""
-        for found in installed(current.cluster, self.kind, self.role) if namespaces else ():
-            name = found["metadata"]["name"]
+    def _retire(self, current: Instance, namespaces: Collection[str], *, is_new: bool) -> None:
+        """Accounts of one team may differ in where they keep the token: such twins do not supersede each other.
+
+        A user that `is_new` also takes off those whose namespace is gone, as a pipeline's is after each run.
+        """
+        cluster = current.cluster
+        for found in installed(cluster, self.kind, self.role) if namespaces else ():
+            name, users = found["metadata"]["name"], users_of(found).keys()
             twin = name.startswith(current.name) or current.name.startswith(name)
-            if not twin and users_of(found).keys() & namespaces:
-                with presence.removing(current.cluster) as runs:
+            leaving = {one for one in users - namespaces if is_new and not has_namespace(cluster, one)}
+            leaving |= set() if twin else users & namespaces
+            if leaving and name == current.name:
+                current.leave(leaving, shrink=False)
+            elif leaving:
+                with presence.removing(cluster) as runs:
                     if not any(name in one.uses for one in runs):  # else a later run retires it
-                        _release(Instance(current.cluster, self.kind, name), namespaces)
+                        _release(Instance(cluster, self.kind, name), leaving)
 
     def _manifest(self, source: Source, name: str) -> list[Json]:
         text = self.manifest.read_text(encoding="utf-8").replace(_NAME, name)
@@ -167,10 +175,9 @@ def _withdraw(
 
 def _release(instance: Instance, namespaces: Collection[str]) -> None:
     """Of a workload that no run uses."""
-    found = instance.read()
-    if found:
+    with contextlib.suppress(NotFound):
         instance.leave(namespaces, shrink=True)
-    if not found or users_of(found).keys() <= {*namespaces}:
+    if not (found := instance.read()) or not users_of(found):  # read afterwards: the last two may leave at once
         instance.remove()
 
 

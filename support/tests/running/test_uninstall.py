@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import json
+import threading
 from datetime import timedelta
 from unittest import mock
 
@@ -19,7 +20,7 @@ from holdfast.observer.install import MANAGED, NAMESPACE, USER
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 from holdfast.runner import rbac
-from holdfast.runner.uninstall import own
+from holdfast.runner.uninstall import data, own
 from holdfast.runner.uninstall.command import uninstall
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.runs import Runs
@@ -277,3 +278,76 @@ def test_another_cluster_than_the_profiles_is_left_alone(api: Nodes) -> None:
     with pytest.raises(Refusal, match="another cluster"):
         run(api, shop.model_copy(update={"cluster": shop.cluster.model_copy(update={"fingerprint": "elsewhere"})}))
     assert api.mutating == []
+
+
+def test_the_account_that_lifts_a_cordon_stays_until_its_pod_has_ended(
+    api: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(own, "_STOPPING_S", 0.0)
+    shop = equipped(api, "shop", "n004")
+    lease(api, "dead", "shop", silent=60)
+    fault(api, "dead", "node n004 with shop/db-0", ByJob(NAMESPACE, "uncordon-1"))
+    for kind in ("jobs", "pods"):
+        api.put(kind, "uncordon-1", NAMESPACE, metadata={"labels": {"holdfast.dev/role": "fault", intents.RUN: "dead"}})
+    api.put("serviceaccounts", "uncordon", NAMESPACE, metadata={"labels": dict(MANAGED)})
+    with pytest.raises(Refusal, match="holdfast/uncordon-1 has not ended its fault"):
+        run(api, shop)
+    assert (api.all("jobs"), "uncordon" in api.all("serviceaccounts")) == ({}, True)
+    api.drop("pods", "uncordon-1", NAMESPACE)
+    assert (run(api, shop)[0], ours(api)) == (ExitCode.OK, set())
+
+
+def test_of_the_last_two_teams_that_uninstall_at_once_one_removes_what_they_share(api: Nodes) -> None:
+    shop, blog = equipped(api, "shop", "n004"), equipped(api, "blog", "n005")
+    second, writes = threading.Thread(target=run, args=(api, blog)), threading.Semaphore(0)
+    turn, send = threading.RLock(), api.send
+
+    def one_at_a_time(method: str, path: str, *more: object) -> bytes:
+        if threading.current_thread() is second and method == "PATCH" and path.endswith("/runs"):
+            writes.release()
+        elif method == "PATCH" and "/daemonsets/" in path and second.ident is None:
+            second.start()
+            assert all(writes.acquire(timeout=60) for _ in range(2)), "it has asked again, or has ended"
+        with turn:
+            return send(method, path, *more)
+
+    api.send = one_at_a_time
+    run(api, shop)
+    second.join()
+    assert ours(api) == set()
+
+
+def test_what_every_namespace_gets_and_what_our_objects_own_does_not_keep_the_namespace(api: Nodes) -> None:
+    shop = equipped(api, "shop", "n004")
+    api.put("configmaps", "istio-ca-root-cert", NAMESPACE)
+    api.put("serviceaccounts", "builder", NAMESPACE)
+    for name, owner in [("builder-dockercfg-x", "ServiceAccount"), ("report", "DaemonSet")]:
+        api.put("secrets", name, NAMESPACE, metadata={"ownerReferences": [{"kind": owner, "name": "its"}]})
+    assert (run(api, shop)[0], ours(api)) == (ExitCode.OK, set())
+
+
+def test_a_namespace_that_stays_and_admits_privileged_pods_is_named_as_such(api: Nodes) -> None:
+    shop = equipped(api, "shop", "n004")
+    api.put("secrets", "pull", NAMESPACE, metadata={"ownerReferences": [{"kind": "ClusterSecret", "name": "pull"}]})
+    api.all("namespaces", None)[NAMESPACE]["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] = "privileged"
+    assert "kubectl label namespace holdfast pod-security.kubernetes.io/enforce-" in run(api, shop)[1]
+
+
+def test_an_account_that_may_not_read_the_observers_token_is_told_what_stays(api: Nodes) -> None:
+    shop = equipped(api, "shop", "n004")
+    lease(api, "dead", "shop", silent=60)
+    api.forbidden |= EARLIER_LOOK | {("list", "rolebindings")}
+    code, said = run(api, shop)
+    assert code == ExitCode.MISSING_RIGHT
+    assert "An administrator runs" in said
+
+
+def test_no_table_is_dropped_under_a_harmless_run_of_an_earlier_release(
+    api: Nodes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    team(api, "shop")
+    earlier(api, "shop")
+    api.probing = 1
+    monkeypatch.setattr(data, "store_of", lambda *_: pytest.fail("the store was asked"))
+    stores = {"promises": ["redis"], "cluster": {"namespace": "shop"}, "redis": {"cache": {"statefulset": "cache"}}}
+    assert "table and keys, if there are any, because a run of an" in run(api, Profile.model_validate(stores))[1]

@@ -11,7 +11,8 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.errors import Forbidden
 from holdfast.observer import presence
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import NAMESPACE, NotInstalled, has_namespace
+from holdfast.observer.observer import ObserverError
 from holdfast.profiles import Profile
 from holdfast.runner.uninstall import own, shared, workloads
 from holdfast.runner.uninstall.data import remove_data
@@ -26,7 +27,10 @@ def command(say: Callable[[str], object], *, dry_run: bool) -> int:
     profiles, cluster = list(choice.settle_profiles(where).values()), where.connect()
     try:
         return uninstall(Removal(cluster, say, dry_run), where.platform, profiles)
-    except ApiError as error:
+    except NotInstalled as error:
+        sentence = "Another `holdfast uninstall` is at work in this cluster."
+        raise Refusal(sentence, "Run this one again when it has ended.", ExitCode.IN_THE_WAY) from error
+    except (ApiError, ObserverError) as error:
         sentence = f"holdfast is not wholly removed from {cluster.context}: {str(error).rstrip('.')}."
         if isinstance(error, Forbidden):
             raise Refusal(sentence, "Let an administrator run this command.", ExitCode.MISSING_RIGHT) from error
@@ -34,18 +38,20 @@ def command(say: Callable[[str], object], *, dry_run: bool) -> int:
 
 
 def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[Profile]) -> int:
-    """Returns the exit code. Raises Refusal, ApiError."""
+    """Returns the exit code. Raises Refusal, ApiError, NotInstalled, ObserverError."""
     cluster, homes = removal.cluster, {profile.cluster.namespace for profile in profiles}
     _refuse_another_cluster(cluster, profiles)
     first = Runs.of(cluster, homes)
     runs = own.end_runs(removal, platform, first)
     dead = first.own | runs.own
+    own.await_fault_pods(removal, runs.settled(dead))
     for profile in () if runs.nameless else profiles:
         remove_data(removal, platform, profile, dead)
-    there = shared.has_namespace(cluster)  # one that appears later is a new run's
+    there = has_namespace(cluster)  # one that appears later is a new run's
     changes = there and not removal.dry_run
-    with presence.removing(cluster) if changes else contextlib.nullcontext():
-        # Read under the lock: a run that is not seen here waits until the block has ended.
+    with presence.removing(cluster, in_turn=True) if changes else contextlib.nullcontext():
+        # Read under the lock: a run that is not seen here waits until the block has ended, and of two teams that
+        # uninstall at once the second one sees that it is the last.
         runs = Runs.of(cluster, homes)
         if changes and (begun := runs.own & runs.alive):
             raise own.in_the_way(min(begun))

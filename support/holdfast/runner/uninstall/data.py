@@ -16,6 +16,7 @@ from holdfast.profiles.live import completed
 from holdfast.report.redaction import redact
 from holdfast.runner.profile_trial import TROUBLE, no_faults
 from holdfast.runner.uninstall.removal import Removal
+from holdfast.runner.uninstall.workloads import earlier_run
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
 from holdfast.stores.store import store_of
@@ -35,6 +36,9 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
         if dead and profile.stores:
             remedy = "`holdfast profile check` installs one; then run this again"
             removal.stays("what a killed run may have written into the stores", f"no observer runs. {remedy}")
+        return
+    if profile.stores and (why := earlier_run(removal.cluster)):  # it may be the profile's, and be writing
+        removal.stays("holdfast's own table and keys, if there are any", why)
         return
     for agent in observer.agents() if dead else ():
         for run in dead:  # or its writers would go on
@@ -58,6 +62,7 @@ def _observer_of(removal: Removal, home: str) -> Observer | None:
     """One that the profile has used: passwords go through it."""
     own = [one for one in installed(removal.cluster, DAEMONSETS, "observer") if home in users_of(one)]
     for pods in [*(f"{INSTANCE}={one['metadata']['name']}" for one in own), f"{ROLE}=observer,!{INSTANCE}"]:
-        if (observer := Observer(removal.cluster, "uninstall")).adopt(pods):
-            return observer
+        with contextlib.suppress(ObserverError):  # another account of the team has made it, with a token for itself
+            if (observer := Observer(removal.cluster, "uninstall")).adopt(pods) and observer.agents():
+                return observer
     return None

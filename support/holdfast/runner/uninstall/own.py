@@ -7,8 +7,9 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import ClusterProvider
 from holdfast.faults import intents, janitor, lease
 from holdfast.faults.halt import halt
+from holdfast.kube.workloads import is_finished
 from holdfast.observer import leftovers, presence, probe_pods
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import NAMESPACE, ROLE
 from holdfast.runner.rbac_manifest import RIGHTS_FOR
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.runs import Runs
@@ -18,6 +19,7 @@ RBAC_KINDS = ("rolebindings", "roles", "clusterrolebindings", "clusterroles")
 OF_ADMINISTRATORS = "deletecollection"
 OLD_RIGHTS = "holdfast-suite"
 _HALTED_S = 120.0  # for a halted run to clean up
+_STOPPING_S = 60.0  # for the pod of a deleted Job to end
 _DEAD_S = presence.SILENT_S + 5.0  # for a killed run to count as dead
 
 
@@ -53,15 +55,31 @@ def end_runs(removal: Removal, platform: ClusterProvider, runs: Runs) -> Runs:
     return runs
 
 
+def await_fault_pods(removal: Removal, own: set[str]) -> None:
+    """Of these ended runs. Such a pod ends its fault as it stops, and needs its ServiceAccount to lift a cordon."""
+    if removal.dry_run or not own:
+        return
+    chosen, deadline = f"{ROLE}=fault,{intents.RUN} in ({','.join(sorted(own))})", Deadline(_STOPPING_S)
+    removal.delete_all("jobs", removal.find("jobs", NAMESPACE, chosen))
+    while pods := [pod for pod in removal.find("pods", NAMESPACE, chosen) if not is_finished(pod)]:
+        if deadline.over:
+            raise Refusal(
+                f"The pod {NAMESPACE}/{pods[0]['metadata']['name']} has not ended its fault yet, so holdfast stays.",
+                "Look at its node, and at `kubectl get nodes` for a cordon; then run `holdfast uninstall` again.",
+                ExitCode.PLATFORM_FAILED,
+            )
+        SYSTEM_CLOCK.sleep(0.5)
+
+
 def in_the_way(run: str) -> Refusal:
     sentence = f"The run {run} is still at work for this profile."
     return Refusal(sentence, "Wait for its end, then run `holdfast uninstall` again.", ExitCode.IN_THE_WAY)
 
 
 def remove_traces(removal: Removal, runs: Runs, own: set[str]) -> None:
-    """Of the `own` runs, which have ended. One that also served another profile may have a fault open there."""
-    cluster, ours = removal.cluster, runs.own_faults
-    for run in sorted(own - {fault.run for fault in runs.faults if fault not in ours}):
+    """Of the `own` runs, which have ended."""
+    cluster = removal.cluster
+    for run in sorted(runs.settled(own)):
         if run in runs.leased:
             removal.delete("leases", f"run-{run}")
         removal.delete_all("jobs", removal.find("jobs", NAMESPACE, f"{intents.RUN}={run}"))

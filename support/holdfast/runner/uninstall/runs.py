@@ -70,6 +70,10 @@ class Runs:
             return f"a fault of the run {open_ones[0].run} is open"
         return ""
 
+    def settled(self, runs: set[str]) -> set[str]:
+        """Those of these runs that have no fault open for another profile, which they also served."""
+        return runs - {fault.run for fault in self.faults if not self._is_own(fault)}
+
     def _is_own(self, fault: Intent) -> bool:
         """Also one that names no namespace, or one that a system has made itself, if the run is ours."""
         hit, of_run = _namespaces_of(fault), {*self.places.get(fault.run, ())}

@@ -8,7 +8,8 @@ from holdfast.clusters import fault_log
 from holdfast.faults import janitor
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.observer import presence, probe_pods
-from holdfast.observer.install import MANAGED, NAMESPACE
+from holdfast.observer.install import MANAGED, NAMESPACE, has_namespace
+from holdfast.runner.rbac_manifest import is_privileged
 from holdfast.runner.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.teams import MANAGED_BY
@@ -20,7 +21,14 @@ _UNLABELLED = {
     ("configmaps", fault_log.CONFIG_MAP),
     ("serviceaccounts", "janitor"),
 }
-_IN_EVERY_NAMESPACE = {("serviceaccounts", "default"), ("configmaps", "kube-root-ca.crt")}
+_IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
+    *(("serviceaccounts", one) for one in ("default", "builder", "deployer")),
+    *(("configmaps", one) for one in ("kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl")),
+    ("configmaps", "openshift-service-ca.crt"),
+    *(("rolebindings", f"system:{one}") for one in ("image-pullers", "image-builders", "deployers")),
+}
+# What one of these owns goes with it, such as a scanner's report. An owner that is not ours keeps the namespace itself.
+_OWNERS = {"Pod", "ReplicaSet", "Deployment", "DaemonSet", "Job", "ServiceAccount", "ConfigMap", "Role"}
 _ROLES = (OLD_RIGHTS, janitor.ROLE_NAME, "holdfast-uncordon")
 _GONE_S = 90.0
 _SHOWN = 3
@@ -51,16 +59,11 @@ def remove_shared(removal: Removal, *, namespace: bool) -> None:
         removal.stays(
             f"the namespace {NAMESPACE}", f"it holds what is not holdfast's: {', '.join(foreign[:_SHOWN])}{more}"
         )
+        if is_privileged(cluster.get("namespaces", NAMESPACE)):
+            command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
+            removal.say(f"It admits privileged pods. If only the node agent needed that: {command}")
     else:
         removal.delete("namespaces", NAMESPACE, None)
-
-
-def has_namespace(cluster: Cluster) -> bool:
-    """Whether it is there, and is not being deleted."""
-    try:
-        return "deletionTimestamp" not in cluster.get("namespaces", NAMESPACE)["metadata"]
-    except NotFound:
-        return False
 
 
 def finish(removal: Removal) -> None:
@@ -93,8 +96,9 @@ def _foreign(cluster: Cluster) -> list[str]:
     for kind in cluster.namespaced_kinds():
         plural = kind.rpartition("/")[2]
         for body in cluster.list(kind, NAMESPACE) if plural != "events" else ():
-            name = body["metadata"]["name"]
-            if not _is_ours(plural, body) and (plural, name) not in _IN_EVERY_NAMESPACE:
+            name, owners = body["metadata"]["name"], body["metadata"].get("ownerReferences") or []
+            owned = owners and all(one["kind"] in _OWNERS for one in owners)
+            if not (owned or _is_ours(plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
                 found.append(f"{plural}/{name}")
     return found
 

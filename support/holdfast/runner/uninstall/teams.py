@@ -9,7 +9,7 @@ from holdfast.faults import janitor
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden, NotFound
 from holdfast.observer import agents
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import NAMESPACE, has_namespace
 from holdfast.observer.instances import installed, users_of
 from holdfast.runner.rbac_manifest import RIGHTS_FOR
 from holdfast.runner.uninstall.own import OLD_RIGHTS
@@ -40,7 +40,7 @@ class Teams:
         except Forbidden:
             bindings, earlier, all_seen = [], set(), False
         current |= {one["metadata"]["labels"].get(RIGHTS_FOR, "") for one in bindings} - {""}
-        there = {name for name in (current | earlier) - {*homes} if _exists(cluster, name)}
+        there = {name for name in (current | earlier) - {*homes} if has_namespace(cluster, name)}
         return cls(
             frozenset(current & there), frozenset((earlier - current) & there), frozenset(current - there), all_seen
         )
@@ -67,12 +67,3 @@ def _is_a_teams(cluster: Cluster, binding: Json) -> bool:
     except NotFound:
         return False
     return any(rule.get("resources") != ["pods"] for rule in rules)
-
-
-def _exists(cluster: Cluster, namespace: str) -> bool:
-    try:
-        return "deletionTimestamp" not in cluster.get("namespaces", namespace)["metadata"]
-    except NotFound:
-        return False
-    except Forbidden:
-        return True
