@@ -69,9 +69,10 @@ faults:  # scenarios tagged @disruptive or @destructive
 
 uninstall:  # printed with `faults`. Without it, `holdfast uninstall` leaves the janitor to an administrator
   own:
-    list delete: [deployments, serviceaccounts, roles, rolebindings]
+    list delete: [deployments, roles, rolebindings]
   system:
-    get delete: [roles, rolebindings]
+    get: [roles, rolebindings]
+    delete: ["roles@holdfast-janitor", "rolebindings@holdfast-janitor"]
 
 rollouts:  # printed with `faults`. Without it, only the release of a DaemonSet is skipped
   daemonsets:

@@ -9,6 +9,7 @@ from collections.abc import Collection, Sequence
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
 from holdfast.kube import ApiError, Cluster
+from holdfast.kube.errors import Forbidden
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import USUAL, load_profile, profile_names
 from holdfast.runner import rbac, rbac_manifest
@@ -41,5 +42,8 @@ def is_privileged_for_others(cluster: Cluster, replaced: Collection[str]) -> boo
     """
     if not rbac_manifest.is_privileged(cluster.get("namespaces", NAMESPACE)):
         return False
-    others = (role for role in cluster.list("roles", NAMESPACE) if role["metadata"]["name"] not in replaced)
+    try:
+        others = [role for role in cluster.list("roles", NAMESPACE) if role["metadata"]["name"] not in replaced]
+    except Forbidden:  # a team prints what an administrator applies
+        return True
     return any("pods/exec" in rule.get("resources", ()) for role in others for rule in role.get("rules") or ())

@@ -17,6 +17,7 @@ from holdfast.profiles.observer import Source
 from holdfast.runner import rbac
 from holdfast.runner.rights_command import is_privileged_for_others
 from support.tests.fakes.jobs_fake import WithJobs
+from support.tests.fakes.nodes_fake import Nodes
 from support.tests.running.test_rights import granted
 from support.tests.running.test_rights_of_node_faults import AGENT, CORDON, lacking, profile
 
@@ -125,3 +126,23 @@ def test_the_label_that_another_teams_node_agent_needs_is_kept() -> None:
     assert is_privileged_for_others(cluster.as_cluster(), ["holdfast-suite.blog"])
     assert not is_privileged_for_others(cluster.as_cluster(), ["holdfast-suite.shop"]), "the team has withdrawn it"
     assert "enforce: privileged" in rbac.manifest([(profile(), ["look"])], privileged=True)
+
+
+def test_an_account_that_cannot_see_who_needs_that_label_keeps_it() -> None:
+    api = Nodes()
+    api.put("namespaces", "holdfast", metadata={"labels": {"pod-security.kubernetes.io/enforce": "privileged"}})
+    api.forbidden.add(("list", "roles"))
+    assert is_privileged_for_others(api.cluster(), [])
+
+
+def test_in_the_teams_namespace_only_the_janitors_role_may_be_deleted() -> None:
+    rights = granted(rbac.manifest([(profile(), ["look", "faults"])]))
+    deleted = {
+        (place == "holdfast", resource, name)
+        for place, _, resource, verb, name in rights
+        if verb == "delete" and resource in ("roles", "rolebindings", "serviceaccounts")
+    }
+    assert {one[1:] for one in deleted if not one[0]} == {
+        (one, "holdfast-janitor") for one in ("roles", "rolebindings")
+    }
+    assert "serviceaccounts" not in {one[1] for one in deleted}
