@@ -9,6 +9,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ClusterProvider, NodeFaults
 from holdfast.faults import intents
 from holdfast.faults.intents import ByDeletion, ByItself, ByJob, ByPatch, ByPlatform, InContainer, Intent, Remedy
+from holdfast.faults.janitor_agent.reverting import last_first
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 
@@ -20,7 +21,7 @@ _ENDS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an inte
 def halt(cluster: Cluster, platform: ClusterProvider, only: Sequence[Intent] | None = None) -> list[str]:
     """Reverts all open faults, or `only` those; returns a line for each. Only a failed revert keeps its intent."""
     chosen = intents.read_all(cluster) if only is None else only
-    return [_revert(cluster, platform.node_faults, intent) for intent in chosen]
+    return [_revert(cluster, platform.node_faults, one) for one in sorted(chosen, key=lambda one: last_first(one.name))]
 
 
 def _revert(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> str:

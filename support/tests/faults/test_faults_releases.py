@@ -11,7 +11,7 @@ from holdfast.base.errors import Refusal
 from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.halt import halt
-from holdfast.faults.intents import ByPatch, read_all
+from holdfast.faults.intents import ByPatch, Intent, name_of, read_all
 from holdfast.faults.pods import PodsDeleted, PodsEvicted
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.releases import Released, rolled_out
@@ -170,6 +170,14 @@ def test_halt_puts_a_release_back() -> None:
     (told,) = halt(cluster.as_cluster(), NoMachines())  # type: ignore[arg-type]
     assert "deployments till is as it was" in told
     assert template(cluster) == TEMPLATE
+
+
+def test_halt_reverts_the_last_fault_of_a_run_first() -> None:
+    made = [
+        Intent(name_of("a", number, "shop-2"), "a", f"number {number}", "till", "", 60, []) for number in (2, 10, 9)
+    ]
+    told = halt(deployed().as_cluster(), NoMachines(), made)  # type: ignore[arg-type]
+    assert [line.split()[1] for line in told] == ["10", "9", "2"]
 
 
 def test_halt_leaves_another_object_of_that_name_alone() -> None:

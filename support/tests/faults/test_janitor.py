@@ -345,3 +345,11 @@ def test_an_observer_is_spoken_to_through_the_api_server(server: str, tmp_path: 
     with socket.socket() as deaf:
         deaf.bind(("127.0.0.1", 0))
         assert "refused" in HttpApi(f"http://127.0.0.1:{deaf.getsockname()[1]}", tmp_path).post("/none", {})
+
+
+def test_the_last_fault_of_a_run_is_reverted_first(world: World) -> None:
+    for number in range(11):
+        world.api.add(InContainer("shop", "db-0", "uid-1", "postgres", [str(number)]))
+    world.alive = False
+    world.let_pass(40)
+    assert [int(command[0]) for command in world.api.commands] == list(range(10, -1, -1))

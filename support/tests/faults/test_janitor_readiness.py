@@ -121,11 +121,11 @@ def test_an_api_server_of_another_authority_is_still_refused(account: Path) -> N
 def test_a_remedy_that_raises_keeps_no_other_from_being_applied(monkeypatch: pytest.MonkeyPatch) -> None:
     world = World()
     monkeypatch.setattr(world.api, "command", lambda *_: int("no port"))
-    world.api.add(RESUME, seconds=1)
     world.api.add(BACK, seconds=1)
+    world.api.add(RESUME, seconds=1)
     world.let_pass(2)
     assert len(world.api.patches) == 1
-    assert list(world.api.intents) == ["intent-a-0"]
+    assert list(world.api.intents) == ["intent-a-1"]
     assert "not reverted, will be tried again" in world.log[0]
 
 

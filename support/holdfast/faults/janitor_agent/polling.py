@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from .api import TROUBLE, Api, Json, is_ready
-from .reverting import PLATFORM_S, Reverter
+from .reverting import PLATFORM_S, Reverter, last_first
 
 SILENT_S = 30.0  # without a Lease renewal until a run is dead; a live one on a busy host has taken 18
 NOTICED_S = 20.0  # seconds after which Kubernetes calls a lost node not ready: its grace period of 16 s and a margin
@@ -42,7 +42,7 @@ class Janitor:
         """One poll: reverts what is due. Raises OSError if the API server does not answer."""
         intents, server_time = self.api.list(self._path("configmaps"), _INTENT)
         silent = self._silent_for()
-        for intent in intents:
+        for intent in sorted(intents, key=lambda one: last_first(one["metadata"]["name"])):
             run = _run_of(intent)
             left = _seconds_left(intent, server_time)
             quiet = silent.get(f"run-{run}", float("inf"))

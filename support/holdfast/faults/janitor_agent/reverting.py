@@ -16,6 +16,12 @@ from .restoring import MANAGER, is_defective, restore
 PLATFORM_S = 60.0  # how long to keep an unreachable observer's run, or the overdue intent of an unreadable node
 
 
+def last_first(name: str) -> int:
+    """Sorts a run's intents by name. A later one records as original what an earlier fault has set."""
+    number = name.partition(".")[0].rpartition("-")[2]
+    return -int(number) if number.isdecimal() else 0
+
+
 @dataclass(frozen=True)
 class Reverter:
     """Applies the remedies that intents name."""
