@@ -30,12 +30,26 @@ def narrow(scenario: Any, tags: set[str], config: Any) -> str:
     if place is None:
         return ""
     why = f'since --name is too general. Ask for "{scenario.name}".'
-    told = f'Left out: "{scenario.steps[place].name}", {why}'
+    return _cut(scenario, place, why)
+
+
+def narrow_again(scenario: Any, description: str) -> str:
+    """For `--failed`: leaves out what the result with this description did. Returns as `narrow`."""
+    places = [number for number, step in enumerate(scenario.steps) if _left_out(step) in description]
+    return _cut(scenario, places[0], "as in the first attempt.") if places else ""
+
+
+def _cut(scenario: Any, place: int, why: str) -> str:
+    told = f"{_left_out(scenario.steps[place])}, {why}"
     if any(step.step_type == "then" for step in scenario.steps[:place]):
         scenario.steps, scenario.description = scenario.steps[:place], [*scenario.description, told]
     else:
         scenario.mark_skipped()
     return told
+
+
+def _left_out(step: Any) -> str:
+    return f'Left out: "{step.name}"'
 
 
 def fits(name: str, titles: Iterable[str]) -> bool:

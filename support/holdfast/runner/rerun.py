@@ -15,6 +15,7 @@ from holdfast.report.folders import results_dir
 from holdfast.report.labels import history_id_of
 from holdfast.report.redaction import redact
 from holdfast.report.verdict import result_of
+from holdfast.runner.earlier_selections import narrow_again
 
 ARGUMENTS = ("-D", "only_failed=yes")  # for behave, beside the folder of the run in HOLDFAST_RUN_DIR
 DONE = "done"  # for behave's -D: scenarios that this run has judged already in a pod that was lost, with commas
@@ -56,6 +57,8 @@ def leave_out(features: Iterable[Any], config: Any) -> None:
             step = note.read_text(encoding="utf-8")
             report_lost(config, scenario, f'The step "{step}" was red; then the pod was lost that knew why.')
             scenario.mark_skipped()
+        elif red and (told := narrow_again(scenario, red[name].get("description", ""))):
+            sys.stdout.write(f"{told}\n")
 
 
 def _tell_renamed(red: Mapping[str, Any], existing: set[str]) -> None:

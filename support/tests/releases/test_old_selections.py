@@ -11,9 +11,11 @@ from typing import Any
 
 import pytest
 from behave.tag_expression import make_tag_expression
+from behave.userdata import UserData
 
 from holdfast.base.feature_files import read
-from holdfast.runner import earlier_selections, shared_faults
+from holdfast.report.labels import description_of, history_id_of
+from holdfast.runner import earlier_selections, rerun, shared_faults
 from holdfast.runner.order import harm_of, is_chosen
 from holdfast.runner.reading.selection import choose_as_reported, settings_of
 from holdfast.runner.tags import spelt_out
@@ -135,3 +137,16 @@ def test_an_outage_is_left_out_only_with_a_word(
 ) -> None:
     assert len(steps(select(*names, tags=tags), "when") & OUTAGES) == outages
     assert ("since --name is too general" in capsys.readouterr().out) is not bool(outages)
+
+
+@pytest.mark.parametrize(("name", "outages"), [("leading database crashes", set()), ("later all databases", {RESTART})])
+def test_a_second_attempt_breaks_what_the_first_did(
+    select: Any, monkeypatch: pytest.MonkeyPatch, name: str, outages: set[str]
+) -> None:
+    red = {history_id_of(one): {"description": description_of(one)} for one in select(name)}
+    monkeypatch.setattr(rerun, "red_results", lambda _: red)
+    again = select()
+    rerun.leave_out(
+        [SimpleNamespace(walk_scenarios=lambda: again)], SimpleNamespace(userdata=UserData(only_failed="yes"))
+    )
+    assert steps([one for one in again if not one.should_skip], "when") == {"the leading database crashes", *outages}
