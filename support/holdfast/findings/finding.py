@@ -69,7 +69,7 @@ def fixes(findings: Iterable[Finding]) -> list[str]:
     for one in findings:
         at_risk.setdefault(one.rule, []).extend(one.promises[:1])
     return [
-        f"[{rule.code}] {rule.fix}" + (f" Then run: holdfast test --tags @{ids[0]}" if ids else "")
+        f"[{rule.code}] {rule.fix}" + (f" To prove it: `holdfast test --tags @{ids[0]}`." if ids else "")
         for rule, ids in at_risk.items()
     ]
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from holdfast.findings.finding import Rule, Stops
 
+COPY_FIRST = "Save the data first: a new PersistentVolumeClaim begins empty."
+
 SINGLE_REPLICA = Rule("single-replica", "Set `replicas` to 2 or more.")
 NO_READINESS_PROBE = Rule("no-readiness-probe", "Give the container a `readinessProbe` that asks the server itself.")
 TCP_READINESS_PROBE = Rule("tcp-readiness-probe", "Replace `tcpSocket` in the `readinessProbe` by `httpGet`.")
@@ -24,11 +26,11 @@ INCOMPLETE = Rule(
 )
 OUTDATED_PODS = Rule(
     "outdated-pods",
-    "Finish the rollout: under `OnDelete` or a `partition`, replace the old pods one by one.",
+    "Finish the rollout: under `OnDelete` or a `partition`, replace the old pods one by one, a primary last.",
     Stops.FAULTS,
 )
 PAUSED = Rule("failover-paused", "End the maintenance mode of the failover manager.", Stops.FAULTS)
-NO_VOLUME = Rule("data-not-on-volume", "Put the data directory on a PersistentVolumeClaim.", Stops.OUTAGE)
+NO_VOLUME = Rule("data-not-on-volume", f"{COPY_FIRST} Put the data directory on one.", Stops.OUTAGE)
 DISK_LOW = Rule("disk-nearly-full", "Enlarge the volume, or free space on it.", Stops.WRITES)
 UNSAFE_SETTING = Rule("unsafe-setting", "Change the setting that is named.", Stops.PRIMARY)
 SPLIT_BRAIN = Rule("unsafe-when-cut-off", "Change the setting that is named.", Stops.PARTITION)

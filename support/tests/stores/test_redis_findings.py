@@ -17,9 +17,10 @@ from holdfast.kube.errors import Forbidden
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario import safety
 from holdfast.stores import leaders
+from holdfast.stores.redis import rules
 from support.tests.controls.control import fake
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, until
-from support.tests.stores.redis_lab import Servers, namespace
+from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace
 
 ONLY = ADDRESSES[0]
 DIRECT = {"command": ["redis-server", "/conf/redis.conf"]}
@@ -189,3 +190,16 @@ def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(server
     system = world.installation
     system.profile = system.profile.model_copy(update={"allow": fake(data_loss="a test")})
     harmless(world, cut("redis-0", "10.0.0.9"))
+
+
+def test_the_fix_for_a_missing_append_only_file_keeps_the_keys(servers: Servers) -> None:
+    command, awaited, setting = re.findall(r"`([^`]+)`", rules.NO_AOF.fix)
+    servers.replicate("save 900 1", [ONLY])
+    servers.do(ONLY, "SET", "team", "kept")
+    servers.do(ONLY, *command.split())
+    until(lambda: awaited in servers.do(ONLY, "INFO"), "the file is written")
+    servers.kill(0)
+    (home,) = servers.folder.glob(f"{ONLY}-*")
+    servers.folder = home  # the next server gets a folder of its own, and is pointed at the first one's data
+    servers.start(ONLY, servers.port, f"{SIGN_IN}{setting}\nlogfile {home}/{home.name}/log\ndir {home}")
+    assert servers.do(ONLY, "GET", "team") == "kept"

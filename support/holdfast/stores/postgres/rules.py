@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from holdfast.findings.finding import Rule, Stops
+from holdfast.findings.rules import COPY_FIRST
 
 _DURABLE = "Set `fsync = on` and `synchronous_commit = on`"
 
@@ -16,7 +17,7 @@ EARLY_COMMIT = Rule("postgres-early-commit", f"{_DURABLE}, for the server and ev
 UNSAFE_AT_START = Rule(
     "postgres-unsafe-at-start", "Correct its configuration files: a restart reads them anew.", Stops.PRIMARY
 )
-NO_VOLUME = Rule("postgres-not-on-volume", "Put `PGDATA` on a PersistentVolumeClaim.", Stops.PRIMARY)
+NO_VOLUME = Rule("postgres-not-on-volume", f"{COPY_FIRST} Put `PGDATA` on one.", Stops.PRIMARY)
 UNLOGGED = Rule("postgres-unlogged-tables", "Run `ALTER TABLE ... SET LOGGED` for each.", Stops.PRIMARY)
 WRITES_REACH_REPLICAS = Rule(
     "postgres-writes-reach-replicas", "Name a Service that selects only the primary as the first `service`."
