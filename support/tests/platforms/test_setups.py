@@ -187,6 +187,7 @@ def test_the_status_says_who_is_there_and_who_sleeps(
     where.platform.status.return_value = ClusterStatus("embedded", running=True, summary="ready")
     sleeping = {"metadata": {"annotations": {delivery.AWAKE_SIZE: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
+    monkeypatch.setattr("holdfast.observer.agents.open_observer", lambda _: [])
     monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
     monkeypatch.setattr(choice, "settle", lambda _: where)
     monkeypatch.setattr(systems, "delivered", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"})
