@@ -14,7 +14,7 @@ from holdfast.observer import presence
 from holdfast.observer.install import NAMESPACE, NotInstalled, has_namespace
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles import Profile
-from holdfast.runner.uninstall import own, shared, workloads
+from holdfast.runner.uninstall import lingering, own, shared, workloads
 from holdfast.runner.uninstall.data import remove_data
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.runs import Runs
@@ -68,7 +68,7 @@ def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[
             shared.remove_shared(removal, namespace=there)
         elif there:
             removal.stays(f"the namespace {NAMESPACE} with what all teams share", why)
-    if changes and not why:
+    if (changes and not why) or (not removal.dry_run and lingering.terminating(cluster)):
         shared.finish(removal)
     _conclude(removal)
     return removal.code
@@ -89,7 +89,7 @@ def _conclude(removal: Removal) -> None:
         removal.say("This account may not remove the rest. An administrator runs `holdfast uninstall`, or:")
         for line in removal.commands:
             removal.say(f"  {line}")
-    elif not removal.done:
+    elif not (removal.done or removal.code):
         removal.say("There was nothing to remove.")
     if removal.dry_run:
         removal.say("Nothing was changed (--dry-run).")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from holdfast.base.errors import ExitCode
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters import fault_log
 from holdfast.faults import janitor
@@ -10,6 +9,7 @@ from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.observer import presence, probe_pods
 from holdfast.observer.install import MANAGED, NAMESPACE, has_namespace
 from holdfast.runner.rbac_manifest import is_privileged
+from holdfast.runner.uninstall import lingering
 from holdfast.runner.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.teams import MANAGED_BY
@@ -50,9 +50,7 @@ def remove_shared(removal: Removal, *, namespace: bool) -> None:
     try:
         foreign = _foreign(cluster)
     except ApiError as error:
-        removal.stays(
-            f"the namespace {NAMESPACE}", f"not all that it holds can be seen ({error})", ExitCode.MISSING_RIGHT
-        )
+        lingering.name_unseen(removal, error)
         return
     if foreign:
         more = f" and {len(foreign) - _SHOWN} more" if foreign[_SHOWN:] else ""
@@ -76,8 +74,10 @@ def finish(removal: Removal) -> None:
             cluster.delete("configmaps", presence.CONFIG_MAP, NAMESPACE)
     while _is_going(cluster):
         if deadline.over:
-            removal.say(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
+            if not lingering.name_stuck(removal):
+                removal.say(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
             return
+        lingering.release_stranded(removal)
         SYSTEM_CLOCK.sleep(0.5)
 
 
