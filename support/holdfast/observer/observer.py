@@ -321,7 +321,7 @@ class Agent:
         except ApiError as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
         if status == 401:  # its pods have read the token when they started
-            remedy = f"Restart it: kubectl -n {NAMESPACE} delete pod {self._pod}"
+            remedy = f"Restart it: kubectl -n {NAMESPACE} delete pods -l {INSTANCE}={self._pod.rpartition('-')[0]}"
             raise ObserverError(
                 f"the observer on {self.node} refuses the token, which has changed since it began. {remedy}"
             )

@@ -23,7 +23,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound
-from holdfast.observer import presence
+from holdfast.observer import parts, presence
 from holdfast.observer.install import INSTANCE, MANAGED, NAMESPACE, NotInstalled, ensure_namespace, has_namespace
 from holdfast.observer.instances import Instance, installed, stopped, users_of
 from holdfast.profiles.observer import OWN_IMAGE, Source
@@ -84,7 +84,7 @@ class Workload:
                 with contextlib.suppress(NotFound, Forbidden):  # the namespace is missing, or being deleted
                     others = present.use(name)
                 found = instance.read()
-                if not found or not _has_ready_pods(found):
+                if not found or not _has_ready_pods(found) or not parts.are_there(cluster, found):
                     ensure_namespace(cluster)
                     others = present.use(name)
                     found = self._make(instance, source, prepare)

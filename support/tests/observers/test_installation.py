@@ -344,3 +344,12 @@ def test_they_run_on_linux_only(workload) -> None:
 def test_the_janitor_tolerates_only_the_control_planes_taint() -> None:
     tolerated = janitor.WORKLOAD._objects(Source())[-1]["spec"]["template"]["spec"]["tolerations"]
     assert [one["key"] for one in tolerated] == [CONTROL_PLANE]
+
+
+@pytest.mark.parametrize(("kind", "suffix"), [("secrets", "-token"), ("configmaps", "")])
+def test_code_or_token_that_was_deleted_under_running_pods_is_made_again(api: Nodes, kind: str, suffix: str) -> None:
+    install(api, shop := team(api, "shop", "n010"))
+    (name,) = api.all("daemonsets")
+    api.drop(kind, name + suffix, NAMESPACE)
+    install(api, shop)
+    assert name + suffix in api.all(kind)
