@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Collection
 from dataclasses import dataclass
 from functools import partial
@@ -48,6 +49,18 @@ class Agents:
                 self.instance.join({}, shrink=False, without=[node])
             raise
         self.nodes.add(node)
+
+    def replace_lost(self, pods: Collection[Json]) -> bool:
+        """Whether all its nodes had been removed, as by an autoscaler, and others have got agents. Raises ApiError."""
+        if any(pod["spec"].get("nodeName") in self.nodes for pod in pods):
+            return False
+        placement = Placement.of(self.instance.cluster, ())
+        if not self.nodes.isdisjoint(placement.fit):
+            return False
+        for node in sorted(placement.others(())):
+            with contextlib.suppress(NotInstalled):
+                self.extend_to(node)
+        return not self.nodes.isdisjoint(placement.fit)
 
 
 def install(

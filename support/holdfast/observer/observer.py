@@ -275,6 +275,8 @@ class Observer:
         """The ready agent's pod by node."""
         try:
             pods = self._cluster.list("pods", NAMESPACE, labels=self._chosen)
+            if self._agents and self._agents.replace_lost(pods):
+                pods = self._cluster.list("pods", NAMESPACE, labels=self._chosen)
         except ApiError as error:
             raise ObserverError(f"the observer's agents cannot be listed: {error}") from error
         ready = {pod["spec"]["nodeName"]: pod for pod in pods if is_ready(pod)}

@@ -66,3 +66,13 @@ def test_a_janitor_goes_when_its_last_two_teams_upgrade_at_once(api: Nodes) -> N
     api.before = overtake
     second = janitor.ensure(api.cluster(), Source(image=OTHER), "shop", NEVER)
     assert [*api.all("deployments")] == [second]
+
+
+def test_a_run_goes_on_when_an_autoscaler_has_replaced_all_nodes_of_its_agents(api: Nodes) -> None:
+    observer = install(api, team(api, "shop", "n004"))
+    for node, pod in api.agents().items():
+        api.drop("nodes", node, None)
+        api.drop("pods", pod, NAMESPACE)
+    api.status_of = lambda _, node: READY if node in api.all("nodes", None) else None
+    observer.ask_dns("localhost")
+    assert observer.nodes() == ["n002", "n003"]
