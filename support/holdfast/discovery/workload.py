@@ -268,7 +268,7 @@ class Workload:
             newest = one.body.get("status", {}).get("updateRevision")
             pods = (pod["metadata"] for pod in replace(one, others=()).pods) if newest else ()
             if old := [pod["name"] for pod in pods if pod.get("labels", {}).get(_REVISION, newest) != newest]:
-                yield rules.OUTDATED_PODS.found(f"{one.name}: {', '.join(old)} of an older revision")
+                yield rules.OUTDATED_PODS.found(f"pods of an older revision: {', '.join(old)}")
 
     def crowded(self, bearable: int, endangered: str) -> Iterator[Finding]:
         """Whether one node carries more pods than may be lost at once."""

@@ -147,7 +147,7 @@ class TrafficGuard:
         if (traffic := self._guarded) is None:
             return
         if failed := traffic.failures():
-            errors = Counter(one.error or "no answer" for one in failed).most_common(_SHOWN)
+            errors = Counter(map(_error_of, failed)).most_common(_SHOWN)
             seen = "; ".join(f"{count} x {text}" for text, count in errors)
             raise self._fails_already(traffic, failed[-1].probe, errors[0][0], seen)
         for probe in (traffic.leading, *traffic.beside):
@@ -236,6 +236,12 @@ def guard_of(world: World) -> TrafficGuard:
     if (found := world.things.find(TrafficGuard)) is None:
         world.things.put(found := TrafficGuard(world))
     return found
+
+
+def _error_of(attempt: Attempt) -> str:
+    """With its HTTP status: the body alone may look harmless."""
+    error, status = attempt.error or "no answer", f"status {attempt.status}"
+    return f"{status}: {error}" if attempt.status >= 400 and status not in error else error
 
 
 def _silence(attempts: Sequence[Attempt]) -> float:

@@ -35,9 +35,7 @@ def kubeconfig(run: Run, tmp_path: Path) -> Iterator[Path]:
     ask_database(run, "DROP OWNED BY holdfast; DROP ROLE holdfast")
 
 
-@pytest.mark.changes(
-    f"{HOME}/secrets/holdfast", f"{HOME}/role*/{accounts.ROLE}*"
-)  # what the quickstart has a user make
+@pytest.mark.changes(f"{HOME}/secrets/holdfast", f"{HOME}/role*/holdfast-suite*")  # made by the quickstart's user
 @pytest.mark.usefixtures("_images_meanwhile")
 def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_path: Path) -> None:
     (team := tmp_path / "team").mkdir()

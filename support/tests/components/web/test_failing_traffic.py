@@ -142,7 +142,7 @@ def test_no_fault_while_some_requests_keep_failing(site, fault):
     site.status = lambda _, seq: 500 if seq % 8 == 7 else 200
     world = site.visited()
     assert refused(site, world, FAULTS[fault]).startswith(
-        'Requests to the website "notes" failed before the fault (Notes), so nothing was broken. Mend that'
+        'Requests to the website "notes" failed before the fault (status 500: Notes), so nothing was broken. Mend that'
     )
     assert len(site.asked) < 50 * WITHIN_S / 4, "it has not waited for the warm-up's limit"
 
