@@ -103,7 +103,7 @@ def test_the_worker_gives_back_what_the_gateway_could_not(store):
     # The reservation may have arrived by now, long after it was given up.
     until(lambda: not store.rows(OPEN))
     assert store.reserved(ring) == 0
-    assert "order_recovered" in store.programs["worker"].log()
+    until(lambda: store.programs["worker"].events("order_recovered"))  # which it logs after its commit
 
 
 def test_an_order_whose_gateway_has_crashed_is_ended_by_the_worker(store):
