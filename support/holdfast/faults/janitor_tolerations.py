@@ -27,7 +27,7 @@ def extend(janitor: Instance, namespace: str) -> bool:
                 after.append(_toleration(taint))
     if after != before:
         cluster.patch(janitor.kind, janitor.name, {"spec": {"template": {"spec": {"tolerations": after}}}}, NAMESPACE)
-    return after != before
+    return bool(after != before)
 
 
 def _toleration(taint: Json) -> Json:
