@@ -12,7 +12,7 @@ import secrets
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, Forbidden, NotFound
-from holdfast.observer.agent.server import TOKEN_HEADER
+from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.install import INSTANCE, MANAGED, NAMESPACE
 
 _VARIABLE = "OBSERVER_TOKEN"

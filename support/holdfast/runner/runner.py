@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import re
 import sys
 import time
@@ -145,7 +146,12 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def run_with_paths(self) -> bool:
         """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
         if self._is_ours():
-            selection.refuse_mistakes_of(self.config)
+            gc.disable()  # this imports most of the library, none of which is garbage: a tenth of its time
+            try:
+                selection.refuse_mistakes_of(self.config)
+            finally:
+                gc.freeze()
+                gc.enable()
             if not self.config.dry_run:
                 refuse_unwritable()
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)

@@ -4,3 +4,5 @@ Shipped with its packages as a ConfigMap, so any image with Python 3.11 and libp
 implemented here on purpose: a probe must know whether any byte of its request was sent before the connection broke
 ("not applied" or "unknown"), and must be cheap enough not to disturb what it measures.
 """
+
+TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (not Authorization: the API server's proxy takes that for itself)

@@ -10,12 +10,12 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
+from . import TOKEN_HEADER
 from .queries import ask
 from .runs import Runs, now
 from .web import BadHttp, read_body, read_head
 
 _READ_WITHIN_S = 10.0  # seconds for a request to arrive; it comes from the API server, whole
-TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (not Authorization: the API server's proxy takes that for itself)
 _PIECE = 64 * 1024  # bytes
 _JSON = "application/json"
 _LINES = "application/x-ndjson"
