@@ -61,7 +61,8 @@ class Cloud:
         database, github, central, secure, self.door = (free_port() for _ in range(5))
         peers = f"--listen-peer-urls=http://{HERE}:{free_port()}"
         clients = [f"--{which}-client-urls=http://{HERE}:{database}" for which in ("listen", "advertise")]
-        self._run(["etcd", f"--data-dir={folder}/etcd", peers, *clients], executable=etcd())
+        unsynced = "--unsafe-no-fsync"  # a heartbeat has one second, which a busy disk must not use up
+        self._run(["etcd", f"--data-dir={folder}/etcd", unsynced, peers, *clients], executable=etcd())
         documents = yaml.safe_load_all((HOME / "manifests" / "settings.yaml").read_text())
         image = surroundings(HOME / "requirements.txt")
         self._told = {name: value for one in documents for name, value in one.get("data", {}).items()} | _TIMES | image

@@ -81,7 +81,14 @@ def test_the_workloads_of_a_silent_server_move_and_leave_nothing_there(cloud: Cl
     lost = cloud.comes_to_be(name, status="Running")["nodeId"]
     with cloud.agents[lost].frozen():
         cloud.comes_to_be(name, previousNode=lost)
-    until(lambda: [server != lost for server, state in cloud.containers(name) if state == "running"] == [True])
+
+    def only_where_recorded() -> bool:
+        """On a host that stalls, the other server may be taken for silent, too, and the workload moves once more."""
+        record, containers = cloud.customer.get(f"/workloads/{name}").json(), cloud.containers(name)
+        print(record.get("nodeId"), record.get("status"), record.get("statusReason"), containers)  # noqa: T201
+        return containers == [(record.get("nodeId"), "running")]
+
+    until(only_where_recorded)
 
 
 @pytest.mark.parametrize(
