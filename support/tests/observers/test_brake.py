@@ -51,8 +51,16 @@ def test_it_tells_a_target_that_never_served():
         lambda start, _: (12 - start, "") if 10 <= start < 12 else QUICK,
         lambda *_: (3.0, ""),
         lambda start, _: QUICK if start < 10 else (0.5, ""),
+        lambda start, _: (3.5, "") if 1 <= start < 8 else (0.22, ""),
     ],
-    ids=["a third fails", "a blip", "a stall of two seconds", "always slow", "slower, and served"],
+    ids=[
+        "a third fails",
+        "a blip",
+        "a stall of two seconds",
+        "always slow",
+        "slower, and served",
+        "costly pages, cold",
+    ],
 )
 def test_it_lets_a_target_be_that_mostly_serves(answer):
     assert braked(answer) == (None, None)

@@ -10,7 +10,7 @@ from typing import Any
 
 TICK_S = 0.5  # between two checks; they are counted, not timed, so a pause of the observer itself is one check
 _TICKS = 4  # in a row with bad attempts, and with more bad ones than good ones in all
-_SLOWER, _SLACK_S = 5, 1.0  # an answer is overdue after this multiple of the quickest one, plus so long
+_SLOWER, _SLACK_S = 20, 1.0  # an answer is overdue after this multiple of the quickest one, plus so long
 _AT_FIRST = 3  # attempts that show whether the target was well when the traffic began
 
 
