@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import re
 import sys
 import time
@@ -146,15 +145,11 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def run_with_paths(self) -> bool:
         """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
         if self._is_ours():
-            gc.disable()  # this imports most of the library, none of which is garbage: a tenth of its time
-            try:
-                selection.refuse_mistakes_of(self.config)
-            finally:
-                gc.freeze()
-                gc.enable()
             if not self.config.dry_run:
+                selection.refuse_mistakes_of(self.config, shipped=False)
                 refuse_unwritable()
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)
+            selection.refuse_mistakes_of(self.config)
         return bool(super().run_with_paths())
 
     def run_model(self, features: Iterable[Any] | None = None) -> bool:

@@ -212,9 +212,16 @@ def words_of_selection(expressions: Iterable[str]) -> list[str]:
 
 
 def refuse_unknown_tags(
-    selection: Iterable[str], features: Path | None = None, named: Iterable[tuple[Path, Any]] = ()
+    selection: Iterable[str],
+    features: Path | None = None,
+    named: Iterable[tuple[Path, Any]] = (),
+    *,
+    shipped: bool = True,
 ) -> None:
-    """Raises Refusal for the first unknown tag in --tags, then in the workspace's features and the `named` ones."""
+    """Raises Refusal for the first unknown tag in --tags, then in the workspace's features and the `named` ones.
+
+    Without `shipped`, the shipped features are passed over: their tags import most of the library.
+    """
     found = [
         *features_of(features or workspace_dir() / "features"),
         *named,
@@ -224,7 +231,7 @@ def refuse_unknown_tags(
         refuse_unknown(words_of_selection([expression]), origin_of(expression), {*selections(), *free})
         if (word := expression.strip().removeprefix("@")) not in free and (why := table("retired_tags").get(word)):
             raise Refusal(f"@{word} selects nothing any more: {why}.", "", ExitCode.NOTHING_RUN)
-    for file, feature in found:
+    for file, feature in (one for one in found if shipped or is_own(one[0])):
         refuse_unknown(filter(_looks_like_ours if is_own(file) and not features else None, tags_in(feature)), file.name)
 
 

@@ -60,10 +60,10 @@ def refuse_mistakes(arguments: Sequence[str]) -> None:
         refuse_mistakes_of(config)
 
 
-def refuse_mistakes_of(config: Any) -> None:
+def refuse_mistakes_of(config: Any, *, shipped: bool = True) -> None:
     """The same for settings whose paths are resolved."""
     words_of_selection(config.tags or [])  # the old syntax, which would be misread below
-    refuse_unknown_tags(config.tags or [], named=_features_at(spelt_out(config)))
+    refuse_unknown_tags(config.tags or [], named=_features_at(spelt_out(config)), shipped=shipped)
 
 
 def named_features(arguments: Sequence[str]) -> list[tuple[Path, Any]]:
