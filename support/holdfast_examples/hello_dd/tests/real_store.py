@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 from uuid import uuid4
@@ -68,6 +68,25 @@ class Store:
         password = PASSWORDS["ACCEPTANCE_RO_PASSWORD"]
         self._reader = psycopg.connect(**place, password=password, autocommit=True, row_factory=dict_row)
         ending.callback(self._reader.close)
+
+    @contextmanager
+    def gateway_with(self, **other: str) -> Iterator[None]:
+        """The gateway runs with these settings meanwhile."""
+        gateway = self.programs["gateway"]
+
+        def restart(settings: dict[str, str]) -> None:
+            gateway.kill()
+            gateway.settings = settings
+            gateway.start()
+            until(gateway.ready)
+
+        usual = gateway.settings
+        restart(usual | other)
+        try:
+            until(self.whole)
+            yield
+        finally:
+            restart(usual)
 
     def whole(self) -> bool:
         """Whether pages are complete, and no service is left alone."""

@@ -105,20 +105,25 @@ def test_nobody_waits_for_a_service_that_hangs(store):
     assert page["inventory"]["stockLevel"] == 50
 
 
-def test_after_five_failures_a_service_is_left_alone_until_it_works_again(store):
-    line = store.pricing_line
-    before, line.to_cut = line.cut, 1000  # more than will be sent
-    while store.page("123")["pricing"]["error"]["code"] != "pricing_unavailable":
-        assert line.cut < before + 5
-    assert line.cut == before + 5
-    failed = len(failed_calls(store))
-    assert store.page("123")["inventory"]["status"] == "ok"
-    assert failed_calls(store)[failed:] == ["breaker_open"], "no pause, and no second attempt"
-    assert line.cut == before + 5
-    assert state(store, "pricing") == 1
-    assert state(store, "inventory") == 0
-    assert store.customer.get("/health").json()["status"] == "degraded"
-    line.to_cut = 0
+def test_after_five_failures_a_service_is_left_alone(store):
+    with store.gateway_with(BREAKER_PAUSE_S="3600"):  # no host is slow enough for a trial
+        line = store.pricing_line
+        before, line.to_cut = line.cut, 1000  # more than will be sent
+        while store.page("123")["pricing"]["error"]["code"] != "pricing_unavailable":
+            assert line.cut < before + 5
+        assert line.cut == before + 5
+        failed = len(failed_calls(store))
+        assert store.page("123")["inventory"]["status"] == "ok"
+        assert failed_calls(store)[failed:] == ["breaker_open"], "no pause, and no second attempt"
+        assert line.cut == before + 5
+        assert (state(store, "pricing"), state(store, "inventory")) == (1, 0)
+        assert store.customer.get("/health").json()["status"] == "degraded"
+
+
+def test_a_service_that_works_again_is_trusted_again(store):
+    store.pricing_line.to_cut = 1000
+    until(lambda: store.page("123")["pricing"]["error"]["code"] == "pricing_unavailable")
+    store.pricing_line.to_cut = 0
     until(store.whole)
     assert state(store, "pricing") == 0
 

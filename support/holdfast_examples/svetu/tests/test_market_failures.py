@@ -86,23 +86,33 @@ def test_a_failed_read_is_tried_three_times_and_a_change_once(market):
     assert len(until(lambda: market.proxy.calls(request_id="r-once"))) == 1
 
 
-def test_after_five_failures_the_service_is_left_alone_until_two_trials_succeed(market):
-    before = breaker(market.monolith)
-    fault = market.proxy.plan("listings", "kind=status,arg=13")
+def test_after_five_failures_the_service_is_left_alone(market):
+    monolith = market.start("monolith", MARKETPLACE_CB_TIMEOUT="3600s")  # no host is slow enough for a trial
+    until(lambda: told(monolith.listing(1, INVITED))[2] is None)
+    before = breaker(monolith)
+    market.proxy.plan("listings", "kind=status,arg=13")
     for _ in range(4):
-        assert told(market.monolith.listing(1, INVITED))[2] == "error"
+        assert told(monolith.listing(1, INVITED))[2] == "error"
     market.proxy.set("listings", "none")
-    assert told(market.monolith.listing(1, INVITED))[2] is None
-    assert breaker(market.monolith) == before, "four failures and a success do not open it"
+    assert told(monolith.listing(1, INVITED))[2] is None
+    assert breaker(monolith) == before, "four failures and a success do not open it"
     fault = market.proxy.plan("listings", "kind=status,arg=13")
     for _ in range(5):
-        market.monolith.listing(1, INVITED)
-    assert told(market.monolith.listing(1, INVITED)) == (200, "monolith", "breaker_open")
-    opened = breaker(market.monolith)
+        monolith.listing(1, INVITED)
+    assert told(monolith.listing(1, INVITED)) == (200, "monolith", "breaker_open")
+    opened = breaker(monolith)
     assert (opened["state"], opened["trips_total"]) == (2, before["trips_total"] + 1)
     assert opened["rejected_requests_total"] == before["rejected_requests_total"] + 1
     until(lambda: len(market.proxy.calls(fault=fault)) >= 5)
     assert len(market.proxy.calls(fault=fault)) == 5
+    monolith.kill()
+
+
+def test_trials_that_succeed_close_the_breaker(market):
+    before = breaker(market.monolith)
+    market.proxy.plan("listings", "kind=status,arg=13")
+    for _ in range(5):
+        market.monolith.listing(1, INVITED)
     market.proxy.set("listings", "none")
     until(lambda: closed(market))
     assert breaker(market.monolith)["recoveries_total"] == before["recoveries_total"] + 1
@@ -218,7 +228,7 @@ def test_one_tour_runs_more_than_80_percent_of_what_connects_the_two_sides(marke
         market.proxy.plan("listings", plan)
         for _ in range(5):
             measured.listing(1, INVITED)
-    assert breaker(measured)["state"] == 2
+    assert breaker(measured)["trips_total"] > 0
     market.proxy.set("listings", "none")
     until(lambda: told(measured.listing(1, INVITED))[2] is None)
     measured.process.send_signal(signal.SIGUSR1)
