@@ -177,7 +177,7 @@ def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row
     begun = [one for one in attempts if one.start >= since]
     horizon = min((one.start for one in begun if one.outcome == "open"), default=float("inf"))
     settled = [one for one in begun if one.start < horizon]
-    last_bad = max((one.start for one in settled if not one.ok), default=since)
+    last_bad = max((one.decided_from for one in settled if not one.ok), default=since)  # as the verdict counts
     row = [one for one in settled if one.ok and one.start >= last_bad]
     held = max(one.start for one in row) - min(one.end for one in row) if row else 0.0
     first = min((one.start for one in row), default=last_bad)

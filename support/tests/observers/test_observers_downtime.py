@@ -8,8 +8,9 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from holdfast.observer.attempts import Attempt, Outcome, unwatched
+from holdfast.observer.attempts import Attempt, Journal, Outcome, newest_row, unwatched
 from holdfast.observer.downtime import HOLD_S, downtime, longest_gap
+from holdfast.observer.verdicts import measure
 
 BEFORE_S, AFTER_S = 15.0, 25.0  # seconds of a healthy service around each simulated outage
 
@@ -204,6 +205,15 @@ def test_the_time_to_connect_does_not_widen_the_bounds() -> None:
     wide, narrow = downtime(slow, 9.0), downtime(told, 9.0)
     assert wide.lower < narrow.lower <= 4 <= narrow.upper
     assert narrow.lower == pytest.approx(3.98)
+
+
+def test_the_wait_for_a_row_counts_no_success_that_the_verdict_leaves_out() -> None:
+    made = steady(100, 0, 30, (10, 14))
+    last = max((one for one in made if not one.ok), key=lambda one: one.start)
+    made[made.index(last)] = replace(last, sent=last.start + 0.5, end=last.start + 0.6)  # it was slow to connect
+    journal = Journal()
+    journal.rates, journal.attempts = {last.probe: 100.0}, lambda _: made
+    assert newest_row(made, 9.0).confirmed == measure(journal, last.probe, 9.0).evidence.confirmed_after
 
 
 def test_extra_attempts_narrow_an_outage_and_a_stray_one_does_not_lengthen_it() -> None:
