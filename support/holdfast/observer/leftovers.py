@@ -10,7 +10,7 @@ import json
 import secrets
 import threading
 from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass, field, fields
 from datetime import UTC, datetime
 
 from holdfast.base.waiting import SYSTEM_CLOCK
@@ -36,6 +36,11 @@ class Leftover:
     what: str  # a plural, such as: records of "adds a comment"
     prefix: str  # with which their names begin
     remedy: str  # a sentence on how they are removed
+    expires_s: float = field(default=0.0, kw_only=True)  # after the record's last change they are gone; 0: never
+
+    def reworded(self, change: Callable[[str], str]) -> Leftover:
+        """With this done to each of its texts."""
+        return Leftover(*map(change, (self.place, self.what, self.prefix, self.remedy)), expires_s=self.expires_s)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +52,9 @@ class Record(Leftover):
     least: int  # how many; 0: they were not counted
     most: int  # more than `least` while traffic runs, which outlives a killed run
     ended: bool  # whether the scenario came to its clean-up
+
+    def has_expired(self, now: datetime) -> bool:
+        return bool(self.expires_s) and now.timestamp() > self.at + self.expires_s
 
 
 @dataclass(slots=True)
@@ -65,7 +73,7 @@ class Note:
 
     def __init__(self, cluster: Cluster, namespace: str, run: str, leftover: Leftover, *, counted: bool = True) -> None:
         self._cluster, self._namespace, self._run, self._counted = cluster.unrecorded(), namespace, run, counted
-        self._words = {name: text[:_LETTERS] for name, text in asdict(leftover).items()}
+        self._words = asdict(leftover.reworded(lambda text: text[:_LETTERS]))
         self._key, self.shares = secrets.token_hex(6), list[Share]()
         self._written = (0, 0)
         self._lock, self._closed = threading.Lock(), threading.Event()
@@ -141,9 +149,10 @@ def _at_work(cluster: Cluster, runs: set[str]) -> set[str]:
 
 def _read(cluster: Cluster, namespace: str) -> dict[str, Record]:
     try:
-        return _records(cluster.get("configmaps", name_of(namespace), NAMESPACE).get("data") or {})
+        found = _records(cluster.get("configmaps", name_of(namespace), NAMESPACE).get("data") or {})
     except NotFound:
         return {}
+    return {key: one for key, one in found.items() if not one.has_expired(cluster.now())}
 
 
 def _records(data: dict[str, str]) -> dict[str, Record]:
@@ -157,7 +166,7 @@ def _records(data: dict[str, str]) -> dict[str, Record]:
 
 
 def _store(cluster: Cluster, namespace: str, key: str, text: str | None) -> None:
-    """Writes or deletes one record, and none of another scenario unless there are too many."""
+    """Writes or deletes one record, and none of another scenario unless it has expired or there are too many."""
     name = name_of(namespace)
     try:
         body = cluster.patch("configmaps", name, {"data": {key: text}}, NAMESPACE)
@@ -168,7 +177,8 @@ def _store(cluster: Cluster, namespace: str, key: str, text: str | None) -> None
         with contextlib.suppress(Conflict):  # another worker has just made it
             cluster.create("configmaps", {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}, NAMESPACE)
         body = cluster.patch("configmaps", name, {"data": {key: text}}, NAMESPACE)
-    if surplus := list(_records(body.get("data") or {}))[:-MOST]:
+    found = _records(body.get("data") or {})
+    if surplus := [*list(found)[:-MOST], *(key for key, one in found.items() if one.has_expired(cluster.now()))]:
         cluster.patch("configmaps", name, {"data": dict.fromkeys(surplus)}, NAMESPACE)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Collection
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 
 from holdfast.kube import ApiError, NotFound
 from holdfast.observer import leftovers
@@ -30,7 +30,7 @@ class LeftData:
         """Records one more in the cluster. Call it before the write, and before its removal is registered."""
         suite, share = self.world.suite, Share(lambda: (1, 1))
         if leftover not in self._notes:
-            told = Leftover(**{name: redact(text) for name, text in asdict(leftover).items()})
+            told = leftover.reworded(redact)
             note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, told, counted=counted)
             self._notes[leftover] = note
             self.world.clean_ups.add(f"note which {told.what} stay", lambda: _try(note.close, leftover))
@@ -56,10 +56,11 @@ class LeftData:
     def swept(self, what: str, older_s: float, runs: Collection[str] = ()) -> None:
         """Ends the notices of data that has just been removed: of that age, or of these runs."""
         suite = self.world.suite
-        before = suite.cluster.now().timestamp() - older_s
+        cluster = suite.cluster.unrecorded()
+        before = cluster.now().timestamp() - older_s
         with contextlib.suppress(ApiError):  # the notice stays, and says how to end it
             leftovers.forget(
-                suite.cluster,
+                cluster,
                 suite.profile.cluster.namespace,
                 lambda one: one.what == what and (one.at < before or one.run in runs),
                 suite.run,

@@ -27,6 +27,7 @@ from holdfast.observer.agent.queries import ask
 from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import ProbePlan
+from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 
 SPACE, PASSWORD = "stores", "open-sesame"
@@ -189,6 +190,11 @@ class Namespace(FakeCluster):
         self.put("nodes", machine("one", control_plane=True))
         self.services: dict[str, str] = {}  # name -> the address to which a connection goes
         self.secret("passwords", right=PASSWORD, wrong="guess")
+        self.own = ConfigMaps()
+
+    def unrecorded(self) -> ConfigMaps:
+        """For the notes of test data."""
+        return self.own
 
     def secret(self, name: str, **values: str) -> None:
         """A Secret with these keys."""

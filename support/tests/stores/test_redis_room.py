@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +10,8 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline, Unknown
+from holdfast.observer import leftovers
+from holdfast.scenario.traffic import LONGEST_S
 from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.durability import keep_value
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
@@ -100,3 +103,23 @@ def test_what_a_killed_run_has_left_is_told_from_the_teams_keys_under_the_same_p
     traffic = cache.write()
     assert [write(traffic)[0] for _ in range(3)] == ["ok"] * 3
     assert (cache.remove_own_data(), keys(servers)) == ("3 keys hf:*", (2000, 25000))
+
+
+@pytest.mark.parametrize("writes", [lambda world: write(world.installation.cache.write()), keep_value])
+@pytest.mark.parametrize("ending", ["clean-up", "uninstall", "expiry"])
+def test_the_keys_of_a_killed_run_are_named_until_they_are_gone(servers: Servers, writes: Any, ending: str) -> None:
+    world = crowded(servers, 10**7)
+    own = world.suite.cluster.own
+    writes(world)
+    (notice,), (key,) = leftovers.notices(own, SPACE), servers.do(ONLY, "KEYS", "hf:*")
+    assert key.startswith(re.search(r"left by the killed run .* begin with (\S+)\. They expire", notice)[1])
+    own.ahead += 3600
+    assert leftovers.notices(own, SPACE) == [notice], "the traffic outlives the run"
+    if ending == "clean-up":
+        world.clean_ups.run()
+    elif ending == "uninstall":
+        world.suite.run = "uninstall"
+        assert world.installation.cache.remove_own_data() == "1 keys hf:*"
+    else:
+        own.ahead += LONGEST_S + 1
+    assert leftovers.notices(own, SPACE) == []

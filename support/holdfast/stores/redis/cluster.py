@@ -16,9 +16,11 @@ from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.observer import recovery_budget
+from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import LONGEST_S
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.access import access_denied
@@ -26,7 +28,7 @@ from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
 from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
-from holdfast.stores.redis.probe import short_name
+from holdfast.stores.redis.probe import KEY_LIFE_S, short_name
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.sentinels import Sentinels as Sentinels
 from holdfast.stores.redis.view import (
@@ -42,6 +44,7 @@ from holdfast.stores.redis.view import (
 from holdfast.stores.store import LOOK_S, Leadership, Store
 from holdfast.stores.way_in import WayIn
 
+_KEYS = "keys of holdfast's writers"
 SERVER = Processes(
     "cache",
     """cache() { first=$(listener); tree "${first:-$(root '(redis|valkey|keydb)-server|dragonfly')}"; }""",
@@ -190,10 +193,18 @@ class Redis(Answering, Store):
             if str(cursor) == "0":
                 return list(dict.fromkeys(found))
 
+    def note_keys(self) -> Share:
+        """Records that this run's keys may stay. Call it before the first is written."""
+        remedy = "They expire within an hour; `holdfast uninstall` removes them at once."
+        prefix, expires_s = self.key(f"{self.system.run}-"), LONGEST_S + KEY_LIFE_S
+        keys = Leftover(f'the store "{self.name}"', _KEYS, prefix, remedy, expires_s=expires_s)
+        return self.system.left_data.expect(keys, counted=False)
+
     def remove_own_data(self) -> str:
         """Only keys of a ledger's shape: the prefix may be a team's, too. Any that stay expire within an hour."""
         keys = self.keys_of(self.leading_pod(), f"{self.key('')}*-{'[0-9a-f]' * 6}:*:{'[0-9]' * 6}")
         self.remove(keys)
+        self.system.left_data.swept(_KEYS, 0.0)
         return f"{len(keys)} keys {self.key('')}*" if keys else ""
 
     @property

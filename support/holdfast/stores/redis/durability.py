@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Protocol
@@ -16,6 +15,7 @@ from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_room
 from holdfast.scenario.workloads import Pod
+from holdfast.scenario.traffic import new_ledger
 from holdfast.scenario.world import World
 from holdfast.stores.leaders import refuse_loss
 from holdfast.stores.redis.cluster import redis_of
@@ -151,9 +151,10 @@ class ServerLosses:
 
 def keep_value(world: World) -> KeptValue:
     """Writes a value to the master and waits until every server has it. Raises Broken when that does not come."""
-    demand_room(redis_of(world.installation))
-    name = redis_of(world.installation).key(f"kept:{secrets.token_hex(4)}")  # eight digits: no two scenarios meet
-    world.register("remove the value", lambda: remove(redis_of(world.installation), [name]))
+    redis = redis_of(world.installation)
+    demand_room(redis)
+    name, noted = redis.key(f"{new_ledger(redis.system)}:kept:000000"), redis.note_keys()  # as `uninstall` finds it
+    world.register("remove the value", lambda: remove(redis, [name], noted))
     return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
 
 

@@ -15,6 +15,7 @@ from holdfast.observer.agent.resp import Login, Place, Redis, Refused, address_o
 from holdfast.observer.agent.result import Result
 
 NO_ROOM = 507  # the status of the last write before the writer stops for want of memory
+KEY_LIFE_S = 3600  # then a key goes by itself
 _LOOK_EVERY = 100  # writes between two looks at the memory: some 20 kB
 
 
@@ -88,7 +89,7 @@ class CacheProbe(LedgerProbe):
         key, accepted = f"{self._prefix}{self.ledger}:{self.name}:{seq:06d}", 0.0
         try:
             async with asyncio.timeout_at(end):
-                await connection.ask("SET", key, str(self.note(seq)), "EX", "3600")  # an hour, then it goes by itself
+                await connection.ask("SET", key, str(self.note(seq)), "EX", str(KEY_LIFE_S))
                 accepted = time.monotonic()
                 master = master or await _own_address(connection)
                 copied = not self._waits or await self._is_copied(connection)

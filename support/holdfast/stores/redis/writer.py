@@ -12,6 +12,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.kube import ApiError, NotFound
 from holdfast.observer.attempts import Attempt
 from holdfast.observer.ledger import LedgerVerdict, StoredRow, compare, row_of_note
+from holdfast.observer.leftovers import Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.report.caveats import attach_caveat
@@ -74,19 +75,21 @@ def write_copied(system: Installation) -> Traffic:
         redis.demand_rights(view.master.pod)
     settings = {**redis.login, **_way(redis, view), **_keys(redis), "waits": bool(redis.entry.failover)}
     probe = StoreProbe(_PROBE, CACHE, system.capped(_RATE), ledger, settings)
+    noted = redis.note_keys()
     writers = CacheWriters(system.observer.start(ProbePlan([probe], LONGEST_S)), ledger, CACHE, members=redis)
     # Registered before their end is, so that it runs after that, and after the cache has recovered.
     system.clean_up(
         "remove the keys of the writers",
-        lambda: remove(redis, [_key(redis, ledger, one) for one in writers.attempts(CACHE, _BESIDE)]),
+        lambda: remove(redis, [_key(redis, ledger, one) for one in writers.attempts(CACHE, _BESIDE)], noted),
     )
     return writers
 
 
-def remove(redis: Redis, keys: Sequence[str]) -> None:
+def remove(redis: Redis, keys: Sequence[str], noted: Share) -> None:
     """Where that fails they expire by themselves, so it changes no verdict."""
     try:
         redis.remove(keys)
+        noted.stays(0)
     except (ApiError, ObserverError, RespError, Unknown) as error:
         why = str(error).splitlines()[0]
         attach_caveat(f"Keys that begin with {redis.key('')} stay in the {redis.name} for up to an hour: {why}")
