@@ -11,6 +11,10 @@ if [ -f /sys/fs/cgroup/cgroup.controllers ]; then
     mkdir -p /sys/fs/cgroup/init
     xargs -rn1 < /sys/fs/cgroup/cgroup.procs > /sys/fs/cgroup/init/cgroup.procs 2>/dev/null || true
     sed -e 's/ / +/g' -e 's/^/+/' < /sys/fs/cgroup/cgroup.controllers > /sys/fs/cgroup/cgroup.subtree_control || true
+else
+    # Version 1: outside a group, each thread of the kubelet, containerd and runc would weigh as much as all pods.
+    mkdir -p /sys/fs/cgroup/cpu/init
+    xargs -rn1 < /sys/fs/cgroup/cpu/cgroup.procs > /sys/fs/cgroup/cpu/init/cgroup.procs 2>/dev/null || true
 fi
 
 # The host plugs the network card in after the start.
