@@ -84,7 +84,7 @@ def _open_intents(*kinds: str) -> list[str]:
 
 
 @pytest.mark.parametrize(
-    "promise", [pytest.param("JS-503", marks=pytest.mark.every_time), pytest.param("JS-511", marks=pytest.mark.killed)]
+    "promise", [pytest.param("JS-506", marks=pytest.mark.every_time), pytest.param("JS-511", marks=pytest.mark.killed)]
 )
 @pytest.mark.usefixtures("unharmed")
 def test_a_fault_does_not_outlive_a_killed_run(run: Run, tmp_path: Path, promise: str) -> None:

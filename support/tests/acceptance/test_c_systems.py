@@ -97,7 +97,8 @@ def _all_systems(run: Run, platform: ClusterProvider, request: pytest.FixtureReq
 @pytest.mark.every_time
 @pytest.mark.usefixtures("_all_systems")
 def test_the_quick_checks_of_all_systems_are_green_together(run: Run) -> None:
-    smoke = run(HOLDFAST, "test", "--tags", "@smoke")
+    # At rest the five take more than one slow core. Beside a second scenario, svetu misses its own 500 ms.
+    smoke = run(HOLDFAST, "test", "--tags", "@smoke", "--jobs", "1")
     assert smoke.code == 0, smoke.trouble
     for name in systems.known():
         told = rf"^{name}: ([1-9]\d*) of \1 quick checks are green"
