@@ -24,6 +24,7 @@ SALES, LOOKS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs"
 
 _INSTANCE_RATE = 3.0  # sales per second at the instances in turn: one per second for each of three
 _WORK_RATE = 2.0  # valuations per second: every worker gets some within a few seconds
+_WORK_BESIDE_RATE = 1.0  # of a whole shop, at a commit for each kind of goods: two saturate two slow processors
 _ENTRANCE_RATE = 10.0  # looks per second at each entrance
 _BUYERS = 0.2  # of the customers buy, the others look
 _HURRY = 3  # multiple of their rate at most, before a fault and after it
@@ -143,7 +144,7 @@ def work_for_workers(system: JewelryShop, traffic: Traffic) -> None:
     """Beside the customers, the shop's owner has the stock valued again and again in the background."""
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
     url = f"{_entrance(system)}/api/jobs/valuations/"
-    probe = HttpProbe(WORK, _WORK_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
+    probe = HttpProbe(WORK, _WORK_BESIDE_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
     traffic.others.append(system.observer.start(_plan(system, [probe])))
 
 
