@@ -17,6 +17,7 @@ from holdfast.scenario.installation import CleanUp
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor
 
 _LETTERS = 4  # as agreed for names of shops; with run and scenario in front no two shops meet
+_DELETIONS = 3  # attempts
 _SLUG = 60  # characters of a shop's short name at most
 _PASSWORD_BYTES = 18  # 24 characters: no sign-in of the suite is worth guessing
 
@@ -120,8 +121,15 @@ class Shops:
 
 
 def delete(administrator: Session, row: Body) -> Answer:
-    """Deletes a shop, as it stands in the list of shops, with all its rows."""
-    return administrator.send("DELETE", f"/api/platform/shops/{row.get('id') or row['tenant_id']}/")
+    """Deletes a shop, as it stands in the list of shops, with all its rows.
+
+    Asks again after a 503: the deletion can deadlock with a job of that shop that is still running.
+    """
+    for _ in range(_DELETIONS):
+        answer = administrator.send("DELETE", f"/api/platform/shops/{row.get('id') or row['tenant_id']}/")
+        if answer.status != 503:
+            break
+    return answer
 
 
 def _surely_refused(asked: list[Answer]) -> bool:

@@ -15,7 +15,7 @@ from holdfast.kube import ApiError, NotFound
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.suite import Once
 from holdfast.stores.postgres.table import OwnTable
-from holdfast_examples.jewelry_shop.binding import leftovers
+from holdfast_examples.jewelry_shop.binding import leftovers, shops
 
 NOW = datetime(2026, 1, 2, 12, tzinfo=UTC)
 
@@ -178,3 +178,10 @@ def test_rows_of_one_ledger_are_removed_at_the_leader() -> None:
 def test_once_is_once() -> None:
     once = Once()
     assert [once.first("a"), once.first("a"), once.first("b")] == [True, False, True]
+
+
+@pytest.mark.parametrize(("answers", "told"), [([503, 204], 204), ([503, 503, 503], 503), ([403], 403)])
+def test_a_deletion_that_the_shop_could_not_do_is_asked_for_again(answers, told):
+    answers = list(answers)
+    administrator: Any = SimpleNamespace(send=lambda *_: SimpleNamespace(status=answers.pop(0)))
+    assert (shops.delete(administrator, {"id": "1"}).status, answers) == (told, [])
