@@ -27,7 +27,15 @@ _CONSENT = 'Or, where the data is for tests only, say so in the profile: allow: 
 _GENTLE = {RUSH, "calls-disturbed", "database-switchover", "cache-master-move"}
 _FREEZING = {"processes-frozen", "containers-frozen", "clients-held"}
 _SILENCING = {*_FREEZING, "packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"}
-_DELETING = {"pods-killed", "pod-deleted", "pods-deleted", "pods-evicted", "node-drained", "instances-stopped"}
+_DELETING = {
+    "pods-killed",
+    "pod-deleted",
+    "pods-deleted",
+    "pods-evicted",
+    "node-drained",
+    "instances-stopped",
+    "released",
+}
 _FORETOLD = {
     Stops.FAULTS: "The {} would not come back by itself",
     Stops.PRIMARY: "Confirmed data could be lost with the leader of the {}",
@@ -107,7 +115,7 @@ def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str)
         everybody = len(struck) == len(pods)
         for stop in _exposure(fault, parts, name, entry, everybody=everybody):
             found = [] if (entry.name, stop) in cleared else stopping(world, store, stop)
-            if found and (everybody or store.has_primary_among(struck)):
+            if found and (stop is Stops.FAULTS or everybody or store.has_primary_among(struck)):
                 raise refusal(world, store, found, spared)
 
 

@@ -18,8 +18,9 @@ from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.kube.workloads import desired_of, objects_of
 from holdfast.profiles.stores import KINDS
 from holdfast.report.attach import attach_table
-from holdfast.scenario.fault_injection import Injector, injector
+from holdfast.scenario.fault_injection import Injector, injector, nothing_stopped
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import demand_harmless
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.workloads.hung_instance import in_service
@@ -161,6 +162,7 @@ def _roll_out(
         others=entry.names[1:],
         defective=not works,
     )
+    demand_harmless(world, fault, old, nothing_stopped(world))  # the injector is told of no pod: none may restart
     injection = ready.inject(fault, [traffic.run], [])
     return Release(system, injection, at, old, state.wanted, version, name, works)
 

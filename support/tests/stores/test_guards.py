@@ -8,11 +8,12 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff, both_ways
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.stores.redis.switchover import SentinelFailover
+from holdfast.workloads import rollout
 from support.tests.controls.control import fake
 from support.tests.stores.lab import ADDRESSES, SPACE
 from support.tests.stores.redis_lab import Servers, namespace
@@ -64,3 +65,18 @@ def test_a_silence_that_a_liveness_probe_ends_is_a_crash(servers: Servers) -> No
         container |= {"livenessProbe": probe} if probe else {}
         judged(world, hang, of_hang)
         judged(world, cut, of_cut)
+
+
+def test_a_replica_that_nothing_would_start_again_is_spared(servers: Servers) -> None:
+    world = watched(servers, "appendonly yes")
+    world.installation.cache.failover_blocked = lambda: "the failover is paused"
+    judged(world, PodsKilled(SPACE, ["redis-1"]), "failover-paused")
+
+
+def test_a_store_that_would_lose_its_data_gets_no_release(servers: Servers, monkeypatch: pytest.MonkeyPatch) -> None:
+    world = watched(servers, "")
+    world.traffic = fake()
+    for name in ("begin_to_count", "injector"):
+        monkeypatch.setattr(rollout, name, lambda _: None)
+    with pytest.raises(Refusal, match="redis-no-aof"):
+        rollout._roll_out(world, "a new version", {}, part="sessions")
