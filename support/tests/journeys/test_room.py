@@ -27,8 +27,9 @@ ACTIONS = {**API, "looks around": {"get": "/api/orders?reference=none"}}
         ("looks around", ["sessions"], LOW, False),
     ],
 )
+@pytest.mark.parametrize("shipped", [False, True])
 def test_only_writes_into_a_store_that_is_known_to_be_full_are_refused(
-    lab: Lab, monkeypatch: pytest.MonkeyPatch, does: str, uses: list[str], told: Any, refused: bool
+    lab: Lab, monkeypatch: pytest.MonkeyPatch, does: str, uses: list[str], told: Any, refused: bool, shipped: bool
 ) -> None:
     def room(_: RedisStore) -> list[str]:
         if isinstance(told, Exception):
@@ -38,9 +39,10 @@ def test_only_writes_into_a_store_that_is_known_to_be_full_are_refused(
     monkeypatch.setattr(RedisStore, "room", room)
     monkeypatch.setattr(RedisStore, "declared", ())
     site = {"url": f"http://127.0.0.1:{lab.shop.port}", "actions": ACTIONS, "uses": uses}
+    site["journey"] = {"first": "signs in", "again": does}
     named = {"web": {"shop": site}, "redis": {"sessions": {"statefulset": "redis", "replicas": 1}}}
     scenario = lab.scenario_of(Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, **named}))
     scenario.does("a customer", "signs in")
     with pytest.raises(Refusal, match="redis-memory-low") if refused else nullcontext():
-        scenario.repeats("a customer", does)
+        scenario.comes("using the website") if shipped else scenario.repeats("a customer", does)
     assert (scenario.world.find_traffic() is None) == refused

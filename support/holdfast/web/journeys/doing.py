@@ -12,7 +12,6 @@ from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import Action, placeholders
 from holdfast.profiles.sentences import Said
 from holdfast.scenario import traffic
-from holdfast.scenario.safety import demand_room_behind
 from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.web import visitors
@@ -117,8 +116,8 @@ def repeat(world: World, who: str, text: str, table: Any = None) -> None:
         raise Unknown('the scenario has its traffic already: name all actions in one step, joined by "and"')
     customer, said = _customer(world, who, text)
     made = filled(customer.script(repeated=True), said, rows_of(table, customer.actions, said), customer.name)
-    if any(step["method"] not in ("GET", "HEAD") for step in made.steps) and not guard_of(world).struck:
-        demand_room_behind(customer.system)
+    if not guard_of(world).struck:
+        repeated.demand_room(customer, made)
     traffic.begin(world, repeated.start(customer, made, text, customer.system.pace(repeated.RATE)))
 
 

@@ -17,6 +17,7 @@ from holdfast.observer.plan import JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
 from holdfast.profiles.website import Journey
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import demand_room_behind
 from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
 from holdfast.web.journeys import script
 from holdfast.web.journeys.customer import Customer, Session, target_of, wrong_answer
@@ -183,7 +184,14 @@ def start_usual(
         made.add(script.said_in(actions, sentence), _WHO)
     for step in made.steps if patience else ():
         step["timeout_s"], step["connect_s"] = max(step["timeout_s"], patience), patience
+    demand_room(customer, made)
     return start(customer, made, " and ".join(journey.again), rate)
+
+
+def demand_room(customer: Customer, made: Script) -> None:
+    """Raises Refusal if the journey writes, and a store that its website uses is nearly full."""
+    if any(step["method"] not in ("GET", "HEAD") for step in made.steps):
+        demand_room_behind(customer.system)
 
 
 def _within(steps: Sequence[script.Step]) -> float:
