@@ -97,3 +97,14 @@ def test_a_shell_and_cat_find_the_mount_behind_a_link(members: Members, tmp_path
     (tmp_path / "pg_wal").symlink_to("/proc/self")
     database: Any = members.within(cluster, tmp_path, replicas=1).installation.database
     assert mount_point(database, database.leading_pod(), f"{tmp_path}/pg_wal") == "/proc"
+
+
+def test_the_guards_know_the_data_directory_of_a_server_that_hides_it(members: Members, tmp_path: Path) -> None:
+    cluster = namespace(1)
+    database: Any = members.within(
+        cluster, tmp_path, {"user": "app", "database": "app"}, replicas=1
+    ).installation.database
+    (container,), pod = cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"], database.ready_pods()[0]
+    assert database.data_folder(pod) == ""
+    container["env"] = [{"name": "PGDATA", "value": "/var/lib/pg"}]
+    assert database.data_folder(pod) == "/var/lib/pg"

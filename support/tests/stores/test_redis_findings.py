@@ -59,6 +59,7 @@ def codes(world: Any, only: Stops | None = Stops.PRIMARY) -> list[str]:
         (DIRECT, {"redis.conf": "port 6379"}, False),  # the line was taken out since the start
         (DIRECT, {"redis.conf": "appendonly yes\ninclude /conf/more", "more": "APPENDONLY no"}, False),
         ({"command": ["redis-server", "/conf/redis.conf", "--appendonly no"]}, {"redis.conf": "appendonly yes"}, True),
+        ({"command": ["sh", "-c", "redis-server /conf/r.conf --appendonly no"]}, {"r.conf": "appendonly yes"}, True),
         (SCRIPT, {"redis.conf": "appendonly no"}, False),
         (SCRIPT, {"redis.conf": "save 900 1"}, True),
         (SCRIPT, {"redis.conf": "save 900 1", "hook.sh": "redis-cli config set appendonly yes"}, True),
@@ -84,6 +85,8 @@ def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
         (SCRIPT, {"redis.conf": "save 900 1"}, False),  # it has started with the file, so something unseen says so
         (SCRIPT, {"master.conf": "appendonly yes", "replica.conf": "appendonly no"}, False),
         ({"command": ["redis-server", "--appendonly", "$(AOF)"], "env": [{"name": "AOF", "value": "yes"}]}, {}, True),
+        ({"args": ["valkey-server"], "env": [{"name": "VALKEY_EXTRA_FLAGS", "value": "--appendonly yes"}]}, {}, False),
+        ({"command": ["sh", "-c", "redis-server --appendonly no $MORE"]}, {"r.conf": "appendonly yes"}, False),
         (DIRECT, None, False),
         (SCRIPT, {"master.conf": "appendonly yes", "redis.conf": "appendonly no"}, True),
         ({"command": ["sh", "-c", "redis-server /conf/r.conf --appendonly $AOF"]}, {"r.conf": "appendonly no"}, True),
@@ -132,6 +135,14 @@ def test_a_restart_that_would_evict_is_a_loss(servers: Servers) -> None:
     assert codes(alone(servers, DIRECT, {"redis.conf": file}, later=False)) == ["redis-evicts-at-start"]
 
 
+def test_a_folder_of_the_node_does_not_outlast_the_deletion_of_every_pod(servers: Servers) -> None:
+    world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
+    assert codes(world, Stops.OUTAGE) == []
+    spec = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]
+    spec["volumes"] = [{"name": "data", "hostPath": {"path": "/srv/redis"}}]
+    assert (codes(world), codes(world, Stops.OUTAGE)) == ([], ["data-not-on-volume"])
+
+
 def test_a_claim_beside_the_data_directory_does_not_keep_the_file(servers: Servers) -> None:
     world = alone(servers, DIRECT, {"redis.conf": "appendonly yes"}, later=False)
     (container,) = world.installation.cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"]
@@ -178,6 +189,12 @@ def test_a_master_that_would_confirm_alone_breaks_that_promise_without_the_cut(s
 def test_a_master_that_needs_a_replica_may_be_cut_off(servers: Servers, more: str) -> None:
     world = watched(servers, f"appendonly yes\nmin-replicas-to-write 1\n{more}", "RD-110")
     assert codes(world, Stops.PARTITION) == []
+
+
+def test_a_need_for_a_replica_that_a_restart_would_forget_does_not_count(servers: Servers) -> None:
+    world = watched(servers, "appendonly yes\nmin-replicas-to-write 1", "RD-110")
+    declare(world.installation.cluster, DIRECT, {"redis.conf": "appendonly yes"})
+    assert codes(world, Stops.PARTITION) == ["redis-writes-without-replica"]
 
 
 def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(servers: Servers) -> None:

@@ -99,7 +99,8 @@ def test_the_keys_are_removed_with_the_scenario(servers: Servers, tmp_path: Path
 
 def test_what_a_killed_run_has_left_is_told_from_the_teams_keys_under_the_same_prefix(servers: Servers) -> None:
     cache = crowded(servers, 10**7).installation.cache
-    servers.do(ONLY, "DEBUG", "POPULATE", "25000", "hf")
+    servers.do(ONLY, "DEBUG", "POPULATE", "24999", "hf")
+    servers.do(ONLY, "SET", "hf:customer-100234:invoice:202501", "theirs")
     traffic = cache.write()
     assert [write(traffic)[0] for _ in range(3)] == ["ok"] * 3
     assert (cache.remove_own_data(), keys(servers)) == ("3 keys hf:*", (2000, 25000))

@@ -261,6 +261,15 @@ class Postgres(Store):
         folder = str(self.sql.value(pod.ip, "SELECT current_setting('data_directory') AS folder"))
         return [folder, f"{folder}/pg_wal"]
 
+    def _folders(self, pod: Pod) -> list[str]:
+        """pg_settings hides it from an account without pg_monitor, and logs no error; PGDATA tells then."""
+        body = self.system.cluster.get("pods", pod.name, self.system.namespace)
+        own = (one for one in body["spec"]["containers"] if one["name"] == self.entry.container)
+        folder = next((its.get("value") for one in own for its in one.get("env", []) if its["name"] == "PGDATA"), "")
+        with contextlib.suppress(QuestionFailed, Unknown):
+            folder = self.sql.value(pod.ip, "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
+        return [folder, f"{folder}/pg_wal"] if folder and "$" not in folder else []
+
     def seconds_of(self, setting: str) -> float:
         """A setting of the primary whose unit is milliseconds, in seconds."""
         return float(self.sql.value(self.leader_address, _SECONDS, [setting]))

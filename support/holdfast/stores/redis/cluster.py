@@ -45,6 +45,7 @@ from holdfast.stores.store import LOOK_S, Leadership, Store
 from holdfast.stores.way_in import WayIn
 
 _KEYS = "keys of holdfast's writers"
+_OWN_KEY = re.compile(r"-[0-9a-f]{6}:(copied|beside|kept):\d{6}$")  # ledger, probe and number
 SERVER = Processes(
     "cache",
     """cache() { first=$(listener); tree "${first:-$(root '(redis|valkey|keydb)-server|dragonfly')}"; }""",
@@ -202,7 +203,7 @@ class Redis(Answering, Store):
 
     def remove_own_data(self) -> str:
         """Only keys of a ledger's shape: the prefix may be a team's, too. Any that stay expire within an hour."""
-        keys = self.keys_of(self.leading_pod(), f"{self.key('')}*-{'[0-9a-f]' * 6}:*:{'[0-9]' * 6}")
+        keys = list(filter(_OWN_KEY.search, self.keys_of(self.leading_pod(), f"{self.key('')}*-*:*:*")))
         self.remove(keys)
         self.system.left_data.swept(_KEYS, 0.0)
         return f"{len(keys)} keys {self.key('')}*" if keys else ""

@@ -38,10 +38,18 @@ class Configuration:
         """The value with which it certainly starts, or nothing. `default`: Redis's own."""
         if self._exact is not None:
             value = self._exact.get(directive, default)
+        elif given := self._argument(directive):
+            value = given
         else:  # a script may choose among several, or include more
             values = self._values(directive)
             value = values.pop() if len(values) == 1 and not re.search(r"\binclude\s", self._text) else ""
         return value if re.fullmatch(r"[\w-]+", value) else ""
+
+    def _argument(self, directive: str) -> str:
+        """On the only command line of a script, where it comes after every file and no variable follows it."""
+        lines = re.findall(r"(?:redis|valkey|keydb)-server\b(.*)", self._sources.command.replace("\\\n", " "))
+        found = re.search(rf".*--{directive}{_SPACE}([\w-]+)[^$]*$", lines[0]) if len(lines) == 1 else None
+        return found[1] if found and "-server" not in lines[0] else ""
 
     def _values(self, directive: str) -> set[str]:
         variable = "|_AOF_ENABLED=" if directive == "appendonly" else ""

@@ -14,8 +14,8 @@ from holdfast.scenario.comparison import Compared
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_room
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.traffic import new_ledger
+from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.leaders import refuse_loss
 from holdfast.stores.redis.cluster import redis_of

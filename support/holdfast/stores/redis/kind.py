@@ -49,10 +49,6 @@ class RedisStore(Redis):
     def split_risks(self) -> Sequence[str]:
         return persistence.split_risks(self)
 
-    def outage_risks(self) -> Sequence[str]:
-        """None beyond `risks`: a master without its file takes the replicas' data with it."""
-        return ()
-
     def room(self) -> Sequence[str]:
         """In its memory, too."""
         return [*memory.too_little(self), *super().room()]

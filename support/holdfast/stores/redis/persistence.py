@@ -56,7 +56,7 @@ def split_risks(redis: Redis) -> list[Finding]:
     else:
         seen = writes_alone(least, lag, bounded=bounded)
     told = _configuration(redis, master)
-    if not seen and told and told.stated("min-replicas-to-write") == "0":
+    if not seen and told and told.stated("min-replicas-to-write", "0") == "0":
         seen = f"after a restart {writes_alone('0', '')}"
     return [rules.WRITES_ALONE.found(seen, CUT_OFF)] if seen else []
 

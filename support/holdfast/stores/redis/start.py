@@ -20,6 +20,8 @@ def directives(sources: Sources) -> Mapping[str, str] | None:
     if not words or not _SERVER.fullmatch(words[0]):
         return None
     settings = sources.settings
+    if "command" not in sources.container:  # the entrypoint of Valkey's image appends them
+        words.append(settings.get("VALKEY_EXTRA_FLAGS", ""))
     given = re.sub(r"\$\((\w+)\)", lambda one: settings.get(one[1]) or one[0], " ".join(words[1:]))
     file, *options = re.split(r"(?:^|\s)--(?=\w)", given)
     return in_lines([*([f"include {file}"] if file.strip() else []), *options], sources.text_of)
