@@ -9,8 +9,8 @@ from typing import Any
 
 from holdfast.faults import intents, janitor_tolerations
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError
-from holdfast.observer.install import NAMESPACE, NotInstalled
+from holdfast.kube.errors import ApiError, Forbidden
+from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 from holdfast.observer.instances import Instance
 from holdfast.observer.rollout import NoRoom, await_ready
 from holdfast.observer.workload import Workload
@@ -50,10 +50,16 @@ def ensure(
             if not janitor_tolerations.extend(made.instance, system_namespace):
                 raise
             _await(made.instance, within)
-    for body in [*_role(system_namespace, released), *(_node_reader() if machines else [])]:
+    _grant(cluster, _role(system_namespace, released))
+    with contextlib.suppress(Forbidden):  # a run that makes nodes fail has demanded this permission
+        _grant(cluster, _node_reader() if machines else [])
+    return name
+
+
+def _grant(cluster: Cluster, bodies: list[dict[str, Any]]) -> None:
+    for body in bodies:
         if not _there(cluster, body):
             cluster.apply(body)
-    return name
 
 
 def _await(instance: Instance, within: float) -> None:
@@ -109,7 +115,7 @@ def _node_reader() -> list[dict[str, Any]]:
 
 def _granted(kind: str, rules: list[dict[str, list[str]]], **where: str) -> list[dict[str, Any]]:
     """A Role or ClusterRole, and its binding to the janitor's service account."""
-    metadata = {"name": ROLE_NAME, **where, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
+    metadata = {"name": ROLE_NAME, **where, "labels": MANAGED}
     api = "rbac.authorization.k8s.io"
     binding = {
         "apiVersion": f"{api}/v1",

@@ -212,6 +212,50 @@ def test_its_own_run_is_halted_and_waited_for(api: Nodes, monkeypatch: pytest.Mo
     assert "holdfast.dev/halted" in api.all("leases")["run-mine"]["metadata"]["annotations"]
 
 
+def test_a_run_that_begins_while_a_killed_one_is_waited_for_keeps_its_fault(api: Nodes, monkeypatch) -> None:
+    shop = equipped(api, "shop", "n004")
+    lease(api, "killed", "shop")
+
+    def retry(_: float) -> None:
+        lease(api, "killed", "shop", silent=60)
+        lease(api, "retry", "shop")
+        fault(api, "retry", "shop/db-0", ByItself("it is replaced"))
+
+    monkeypatch.setattr(own, "SYSTEM_CLOCK", mock.Mock(sleep=retry))
+    with pytest.raises(Refusal, match="run retry is still at work"):
+        run(api, shop)
+    assert [one.run for one in intents.read_all(api.cluster())] == ["retry"]
+
+
+def test_a_janitor_that_anothers_harmless_run_does_not_need_goes(api: Nodes) -> None:
+    team(api, "blog")
+    api.put("namespaces", NAMESPACE)
+    with another_run(api, "blog"):
+        run(api, equipped(api, "shop", "n004"))
+    assert api.all("deployments") == {}
+
+
+def test_the_consent_to_privileged_pods_is_named_when_only_other_teams_stay(api: Nodes) -> None:
+    shop, _ = equipped(api, "shop", "n004"), equipped(api, "blog", "n005")
+    api.all("namespaces", None)[NAMESPACE]["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] = "privileged"
+    assert "It admits privileged pods" in run(api, shop)[1]
+
+
+def test_data_of_a_killed_run_that_cannot_be_reached_is_no_success(api: Nodes) -> None:
+    team(api, "shop")
+    api.put("namespaces", NAMESPACE)
+    lease(api, "dead", "shop", silent=60)
+    stores = {"promises": ["redis"], "cluster": {"namespace": "shop"}, "redis": {"cache": {"statefulset": "cache"}}}
+    code, said = run(api, Profile.model_validate(stores))
+    assert (code, "holdfast profile check" in said) == (ExitCode.PLATFORM_FAILED, True)
+
+
+def test_an_account_for_faults_without_nodes_gets_its_janitor_where_nodes_could_fail(api: Nodes) -> None:
+    team(api, "shop")
+    api.forbidden |= {("list", "clusterroles")}
+    assert janitor.ensure(api.cluster(), Source(image=GOOD), "shop", NEVER, machines=True) in api.all("deployments")
+
+
 def test_a_live_run_of_an_earlier_release_keeps_the_roles_that_it_may_need(api: Nodes) -> None:
     shop = equipped(api, "shop", "n004")
     lease(api, "whose")

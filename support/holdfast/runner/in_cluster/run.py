@@ -28,6 +28,7 @@ from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import instances, is_ready
+from holdfast.observer import presence
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.profiles.actions import placeholders
@@ -60,6 +61,8 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
     variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP") if name in os.environ}
     variables |= {SEED_VARIABLE: str(seed_from()), IMAGE_VARIABLE: source.image, **environment}
     run = _Run(job, profiles, arguments, variables, Path(environment[RUN_DIR_VARIABLE]) / "results", steps)
+    # The pod tells of itself only while behave runs there, and an uninstall must wait for its results, too.
+    presence.begin(cluster, environment["HOLDFAST_RUN"], {one.cluster.namespace for one in profiles.values()})
     try:
         with interrupts.handled_by(interrupts.raised), job.running(source):
             return run.to_its_end()
@@ -69,6 +72,7 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
         steps.say(f"The run in the cluster cannot go on: {error}")
         return getattr(error, "exit_code", ExitCode.PLATFORM_FAILED)
     finally:
+        presence.end()
         if run.lost:
             write_environment(run.results, {"Pods of the suite that were lost": ", ".join(run.lost)})
 

@@ -56,10 +56,9 @@ def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[
         if changes and (begun := runs.own & runs.alive):
             raise own.in_the_way(min(begun))
         teams, busy = Teams.beside(cluster, homes), runs.of_others or workloads.earlier_run(cluster)
-        used = {name for one in presence.entries(cluster) if one.alive for name in one.uses}
         own.remove_traces(removal, runs, dead)
         if there:
-            workloads.remove_instances(removal, homes, teams, busy, used)
+            workloads.remove_instances(removal, homes, teams, busy, workloads.in_use(cluster, runs))
             workloads.remove_earlier(removal, teams, busy)
         own.remove_roles(removal, runs)
         if changes:
@@ -68,6 +67,7 @@ def uninstall(removal: Removal, platform: ClusterProvider, profiles: Collection[
             shared.remove_shared(removal, namespace=there)
         elif there:
             removal.stays(f"the namespace {NAMESPACE} with what all teams share", why)
+            shared.name_privilege(removal)
     if (changes and not why) or (not removal.dry_run and lingering.terminating(cluster)):
         shared.finish(removal)
     _conclude(removal)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection
 
+from holdfast.base.errors import ExitCode
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.clusters.base import ClusterProvider
@@ -22,6 +23,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.store import store_of
 from holdfast.web.generic_system import GenericSystem
 
+_AGAIN = "Run `holdfast profile check`, which installs an observer, and then this again"
 _STOP_S = 15.0  # for an agent to end a run's probes and clean up after them
 
 
@@ -34,8 +36,8 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
         return
     if not observer:
         if dead and profile.stores:
-            remedy = "`holdfast profile check` installs one; then run this again"
-            removal.stays("what a killed run may have written into the stores", f"no observer runs. {remedy}")
+            why = f"no observer runs. {_AGAIN}"
+            removal.stays("what a killed run may have written into the stores", why, ExitCode.PLATFORM_FAILED)
         return
     if profile.stores and (why := earlier_run(removal.cluster)):  # it may be the profile's, and be writing
         removal.stays("holdfast's own table and keys, if there are any", why)
@@ -54,8 +56,9 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
             if store.pods() and (what := store.remove_own_data()):
                 removal.removed(f"{what} in {name}")
         except TROUBLE as error:
-            why = redact(str(error).splitlines()[0].rstrip("."))
-            removal.stays(f"whatever a killed run has written into {name}", f"it could not be asked ({why})")
+            why = f"it could not be asked ({redact(str(error).splitlines()[0].rstrip('.'))}). {_AGAIN}"
+            code = ExitCode.PLATFORM_FAILED if dead else ExitCode.OK
+            removal.stays(f"whatever a killed run has written into {name}", why, code)
 
 
 def _observer_of(removal: Removal, home: str) -> Observer | None:

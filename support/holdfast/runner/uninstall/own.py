@@ -40,9 +40,9 @@ def end_runs(removal: Removal, platform: ClusterProvider, runs: Runs) -> Runs:
     if runs.own & runs.alive:
         removal.say(f"waiting for the end of the run {', '.join(sorted(runs.own & runs.alive))}")
     deadline = Deadline(_HALTED_S if runs.own & runs.leased else _DEAD_S)
-    while waiting := sorted((runs := Runs.of(cluster, runs.homes)).alive & before.own):
-        if deadline.over:
-            raise in_the_way(waiting[0])
+    while waiting := sorted((runs := Runs.of(cluster, runs.homes)).alive & (before.own | runs.own)):
+        if deadline.over or not before.own.issuperset(waiting):  # one that has begun meanwhile was not stopped
+            raise in_the_way(min(waiting, key=before.own.__contains__))
         SYSTEM_CLOCK.sleep(1.0)
     for line in halt(cluster, platform, runs.own_faults):  # those made meanwhile, and a second try
         removal.say(line)

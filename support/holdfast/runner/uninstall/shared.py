@@ -9,6 +9,7 @@ from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.observer import presence, probe_pods
 from holdfast.observer.install import MANAGED, NAMESPACE, has_namespace
 from holdfast.runner.rbac_manifest import is_privileged
+from holdfast.runner.rights_command import is_privileged_for_others
 from holdfast.runner.uninstall import lingering
 from holdfast.runner.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
 from holdfast.runner.uninstall.removal import Removal
@@ -57,11 +58,17 @@ def remove_shared(removal: Removal, *, namespace: bool) -> None:
         removal.stays(
             f"the namespace {NAMESPACE}", f"it holds what is not holdfast's: {', '.join(foreign[:_SHOWN])}{more}"
         )
-        if is_privileged(cluster.get("namespaces", NAMESPACE)):
-            command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
-            removal.say(f"It admits privileged pods. If only the node agent needed that: {command}")
+        name_privilege(removal)
     else:
         removal.delete("namespaces", NAMESPACE, None)
+
+
+def name_privilege(removal: Removal) -> None:
+    """Of the namespace, which stays, if no role is left that runs the node agent."""
+    cluster = removal.cluster
+    if is_privileged(cluster.get("namespaces", NAMESPACE)) and not is_privileged_for_others(cluster, ()):
+        command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
+        removal.say(f"It admits privileged pods. If only the node agent needed that: {command}")
 
 
 def finish(removal: Removal) -> None:

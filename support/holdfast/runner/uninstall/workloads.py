@@ -8,11 +8,12 @@ from holdfast.base.errors import ExitCode
 from holdfast.faults import janitor
 from holdfast.kube import Cluster
 from holdfast.kube.kinds import kind_of
-from holdfast.observer import agents
+from holdfast.observer import agents, presence
 from holdfast.observer.install import INSTANCE, NAMESPACE, OLD_JANITOR, OLD_OBSERVER, ROLE
 from holdfast.observer.instances import DAEMONSETS, Instance, installed, users_of
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.runner.uninstall.removal import Removal
+from holdfast.runner.uninstall.runs import Runs
 from holdfast.runner.uninstall.teams import Teams, used_by
 
 # What earlier releases have installed, the workload first.
@@ -23,12 +24,20 @@ EARLIER = (
 _ASKED_S = 3.0
 
 
+def in_use(cluster: Cluster, runs: Runs) -> set[str]:
+    """The workloads that live runs have named. While another's run has a Lease or a fault, any janitor may be due."""
+    used = {name for one in presence.entries(cluster) if one.alive for name in one.uses}
+    if runs.leased - runs.own or len(runs.faults) > len(runs.own_faults):
+        used |= {one["metadata"]["name"] for one in installed(cluster, janitor.WORKLOAD.kind, janitor.WORKLOAD.role)}
+    return used
+
+
 def remove_instances(removal: Removal, homes: Collection[str], teams: Teams, busy: str, used: Collection[str]) -> None:
-    """`busy`: why another's run needs what is shared. `used`: the workloads that live runs have named."""
+    """`busy`: why another's run needs what is shared. `used`: the workloads that runs may need."""
     for workload in (agents.WORKLOAD, janitor.WORKLOAD):
         for found in installed(removal.cluster, workload.kind, workload.role):
             instance, users = Instance(removal.cluster, workload.kind, found["metadata"]["name"]), users_of(found)
-            needed = busy if instance.name in used or workload is janitor.WORKLOAD else ""
+            needed = busy if instance.name in used else ""
             others = users.keys() - homes - teams.vanished
             if not removal.cluster.allowed("patch", workload.kind, NAMESPACE):
                 if users.keys() & homes:
