@@ -325,7 +325,7 @@ class Workload:
 
     def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """Scales down to `left` pods, which removes these, and up again after `seconds`."""
-        if self.entry.owner or len(self.entry.names) > 1:
+        if self.entry.owner or self.entry.daemonset or len(self.entry.names) > 1:
             raise Unknown(f"the {self.name} is no single Deployment or StatefulSet, so it cannot be scaled down")
         names, kind = [pod.name for pod in pods], f"{self.entry.kind.lower()}s"
         return ScaledDown(self.system.namespace, kind, self.entry.name, names, seconds, left)
