@@ -54,6 +54,13 @@ def test_harm_is_named_unless_it_is_declared(name, parts, told):
     assert found(name, declared=[f"{name} *"], **parts) == []
 
 
+def test_the_state_that_patroni_keeps_may_change_unless_somebody_else_writes_it():
+    lock = "shop/configmaps/db-leader"
+    before = {lock: {"metadata": {"uid": "6", "managedFields": owned("Patroni")}}}
+    assert found(lock, before, metadata={"annotations": {"renewTime": "later"}}) == []
+    assert found(lock, before, metadata={"managedFields": [*owned("Patroni"), *owned("holdfast")]})
+
+
 def test_what_is_lost_or_left_is_named():
     assert differences({"shop/keys/redis": 200, "a": {}}, {"shop/keys/redis": 199, "b": {}}) == [
         "a: {} -> nothing",

@@ -67,6 +67,8 @@ def _facts(name, body, resized):
         return facts | {"restarts": restarts, "terminating": "deletionTimestamp" in body["metadata"]}
     if kind == "persistentvolumeclaims":  # operators label them by role
         return {"uid": facts["uid"], "spec": facts["spec"]}
+    if kind == "configmaps" and list(owners_of(body)) == ["Patroni (Update)"]:  # its leader lock and history
+        return {"uid": facts["uid"]}
     if kind == "nodes":  # controllers take and drop taints as a node comes and goes
         return facts | {"owners": owners_of(body).get(OURS, [])}
     return facts
