@@ -38,3 +38,7 @@ _BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Con
 def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> ApiError:
     """The exception for an HTTP status: the narrow class where there is one, else plain ApiError."""
     return _BY_STATUS.get(status, ApiError)(status, reason, message, causes)
+
+
+class CutShort(Unreachable):
+    """The answer began, and its connection ended before it was whole."""

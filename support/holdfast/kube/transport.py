@@ -18,7 +18,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.kube.authentication import Credential, SignIn
 from holdfast.kube.connections import connect, pool_for
-from holdfast.kube.errors import ApiError, Unreachable, error_for
+from holdfast.kube.errors import ApiError, CutShort, Unreachable, error_for
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
 
@@ -173,9 +173,12 @@ def _all_of(answer: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
             pieces.append(piece)
             if deadline.over:
                 raise TimeoutError("it had not ended when the time was over")
+        if missing := answer.length_remaining:  # read1() takes a closed connection for the end
+            raise ConnectionError(f"{missing} bytes are missing")
     except (urllib3.exceptions.HTTPError, OSError) as error:
         answer.close()
-        raise Unreachable(0, "the API server did not answer to the end", str(error)) from error
+        kind = Unreachable if deadline.over else CutShort
+        raise kind(0, "the API server did not answer to the end", str(error)) from error
     return b"".join(pieces)
 
 

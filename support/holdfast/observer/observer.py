@@ -9,14 +9,14 @@ import secrets
 import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Call
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError
+from holdfast.kube.errors import ApiError, CutShort
 from holdfast.kube.workloads import is_ready
 from holdfast.observer import agents, token
 from holdfast.observer.clock import ClockReading, read_clock
@@ -317,9 +317,8 @@ class Agent:
         return read_clock(lambda: float(self.call("GET", "clock", None, _TRAVEL_S)["now"]), time.monotonic)
 
     def _send(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> bytes:
-        send = self._cluster.forward if self._forwarded else self._cluster.proxy
         try:
-            status, answer = send(NAMESPACE, self._pod, _PORT, method, path, body, within, **self._signed)
+            status, answer = self._exchange(method, path, body, within)
         except ApiError as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
         if status == 401:  # its pods have read the token when they started
@@ -330,6 +329,17 @@ class Agent:
         if status >= 300:  # the agent answers 200 and 201 only, when it could do what was asked
             raise ObserverError(f"the observer on {self.node} answered {status}: {answer[:200].decode()}")
         return answer
+
+    def _exchange(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> tuple[int, bytes]:
+        """A busy API server's proxy may cut off a long answer to a POST. It is fetched then: a query may write."""
+        send = partial(self._cluster.forward if self._forwarded else self._cluster.proxy, NAMESPACE, self._pod, _PORT)
+        if path != "ask":
+            return send(method, path, body, within, **self._signed)
+        named = f"ask?id={secrets.token_hex(8)}"
+        try:
+            return send(method, named, body, within, **self._signed)
+        except CutShort:
+            return send("GET", named, None, within, **self._signed)
 
 
 def _http_answer(told: Mapping[str, Any]) -> HttpAnswer:

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import hmac
 import json
+from collections import deque
 from collections.abc import Mapping
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
@@ -17,6 +18,7 @@ from .web import BadHttp, read_body, read_head
 
 _READ_WITHIN_S = 10.0  # seconds for a request to arrive; it comes from the API server, whole
 _PIECE = 64 * 1024  # bytes
+_SHORT, _KEPT = 1024, 8  # an answer of more bytes may be cut off on its way; so many of them are kept
 _JSON = "application/json"
 _LINES = "application/x-ndjson"
 Served = tuple[int, str, bytes]
@@ -25,12 +27,14 @@ Served = tuple[int, str, bytes]
 class Server:
     """Answers GET /clock, POST /ask, POST /runs, POST /runs/{id}/mark, /pace, /brake and /stop, GET /runs/{id}/lines.
 
+    GET /ask?id=... repeats the answer to a recent POST /ask?id=..., without running the query again.
     POST /stop ends all runs of a run of the suite that has died, and removes what they have left.
     Without the token every request gets 401, but for the kubelet's GET /ready, which tells nothing.
     """
 
     def __init__(self, runs: Runs, node: str, token: str) -> None:
         self._runs, self._node, self._token = runs, node, token.encode()
+        self._kept: deque[tuple[str, Served]] = deque(maxlen=_KEPT)
 
     async def serve(self, host: str, port: int) -> asyncio.Server:
         return await asyncio.start_server(self._connection, host, port, limit=64 * 1024)  # bytes of one line
@@ -77,7 +81,12 @@ class Server:
         if (method, words) == ("GET", ["clock"]):
             return _told(200, {"now": now(), "node": self._node, "running": self._runs.running})
         if (method, words) == ("POST", ["ask"]):
-            return _told(200, await ask(_object(body)))
+            served = _told(200, await ask(_object(body)))
+            if len(served[2]) > _SHORT:
+                self._kept.append((parts.query, served))
+            return served
+        if (method, words) == ("GET", ["ask"]) and parts.query:
+            return dict(self._kept).get(parts.query) or _told(404, {"error": "its answer was cut off, and is gone"})
         if (method, words) == ("POST", ["runs"]):
             return _told(201, {"id": self._runs.start(_object(body)).name, "now": now()})
         if (method, words) == ("POST", ["stop"]):
