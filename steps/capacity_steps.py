@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from holdfast.autoscaler import load_peak, sizes
 from holdfast.base.expect import expect
 from holdfast.checks import load_ramp
+from holdfast.checks.autoscaler import load_peak, sizes
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext

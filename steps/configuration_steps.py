@@ -5,8 +5,8 @@ from __future__ import annotations
 from decimal import Decimal
 
 from holdfast.base.expect import expect
-from holdfast.configuration import secrecy, uses
-from holdfast.quota import capacity, quota
+from holdfast.checks.configuration import secrecy, uses
+from holdfast.checks.quota import capacity, quota
 from holdfast.runner.grammar import then, when
 from holdfast.scenario.world import BehaveContext
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from holdfast.base.expect import expect
 from holdfast.checks import network_policies
+from holdfast.checks.web import certificates, ingress_nodes, outside, request_logs
 from holdfast.runner.grammar import then, when
 from holdfast.scenario.world import BehaveContext
-from holdfast.web import certificates, ingress_nodes, outside, request_logs
 
 
 @when("{number:Count} customers visit the shop under {name:Name}")

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from decimal import Decimal
 
-from holdfast.calls import proxy_faults
 from holdfast.checks import dependencies, silence
+from holdfast.checks.calls import proxy_faults
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import disturbances

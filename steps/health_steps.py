@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from holdfast.autoscaler import autoscaler
 from holdfast.base.expect import expect
+from holdfast.checks.autoscaler import autoscaler
+from holdfast.checks.web import logs, metrics, request_ids
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.world import BehaveContext
-from holdfast.web import logs, metrics, request_ids
 
 
 @then("all of this is counted exactly once")

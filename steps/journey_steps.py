@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from holdfast.checks.web.journeys import doing
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.web.journeys import doing
 
 
 @given("again and again {who:Somebody} {action:SiteAction}")

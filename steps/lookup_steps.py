@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.base.expect import expect
-from holdfast.calls import backoff, call_counts, order, traces
+from holdfast.checks.calls import backoff, call_counts, order, traces
 from holdfast.checks.inspections import LookUp
 from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when

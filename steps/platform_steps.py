@@ -5,12 +5,12 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.base.waiting import throughout
 from holdfast.checks import volumes
+from holdfast.checks.web import request_logs
+from holdfast.checks.workloads import readiness, restarts
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import services, workloads
 from holdfast.scenario.world import BehaveContext
-from holdfast.web import request_logs
-from holdfast.workloads import readiness, restarts
 
 
 @then("every part was running within {limit:Duration} after the installation")

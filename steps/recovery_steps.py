@@ -6,6 +6,8 @@ from collections.abc import Callable
 
 from holdfast.base.expect import expect
 from holdfast.checks import completeness, dependencies, maintenance, nodes, served
+from holdfast.checks.web import read_back
+from holdfast.checks.workloads import hung_instance
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import fault_injection
@@ -13,8 +15,6 @@ from holdfast.scenario.comparison import Compared, has_no_differences
 from holdfast.scenario.incident import keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
 from holdfast.stores import failover, isolation, ledger, split_brain
-from holdfast.web import read_back
-from holdfast.workloads import hung_instance
 
 
 @then("customers {are_back:Back} again within {limit:Duration}")

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.expect import expect
+from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext, World
-from holdfast.workloads import hung_instance, replacement, rollout
 
 
 @when("{release:Release} is released", disruptive=True)

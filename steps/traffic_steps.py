@@ -6,13 +6,13 @@ from decimal import Decimal
 
 from holdfast.base.expect import expect
 from holdfast.checks import served, silence, turned_away
+from holdfast.checks.web import endurance
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import traffic
 from holdfast.scenario.world import BehaveContext
 from holdfast.stores import isolation
 from holdfast.stores.store import store_of
-from holdfast.web import endurance
 
 
 @given("customers are {doing:Doing}")

@@ -16,9 +16,9 @@ from holdfast import cluster_commands
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import default_example, feature_dirs, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters.commands import CommandFailed
-from holdfast.clusters.optional import ADDABLE
+from holdfast.programs.commands import CommandFailed
 from holdfast.report.console import print_anything
+from holdfast_lab.optional import ADDABLE
 
 DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
@@ -57,7 +57,7 @@ def _catalogue(_: argparse.Namespace) -> int:
 
 
 def _prove(options: argparse.Namespace) -> int:
-    from holdfast.runner import prove
+    from holdfast_lab import prove
 
     first, *others = options.sabotage
     places = [word for word in others if "/" in word]  # no variant is called like a folder

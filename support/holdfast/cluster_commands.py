@@ -13,18 +13,19 @@ from holdfast.base.paths import default_example
 from holdfast.base.progress import Steps
 
 if TYPE_CHECKING:
-    from holdfast.clusters.systems import System
     from holdfast.kube import Cluster
+    from holdfast_lab.systems import System
 
 
 def _setups(options: argparse.Namespace) -> list[System]:
-    from holdfast.clusters import systems
+    from holdfast_lab import systems
 
     return [one for name in options.setups for one in systems.named(name, systems.SETUPS)]
 
 
 def up(options: argparse.Namespace) -> int:
-    from holdfast.clusters import bring_up, choice, optional, systems
+    from holdfast.clusters import choice
+    from holdfast_lab import bring_up, optional, systems
 
     asked = options.system or ("" if options.setups else default_example())
     wanted = [*(systems.named(asked) if asked else ()), *_setups(options)]
@@ -42,7 +43,8 @@ def up(options: argparse.Namespace) -> int:
 
 
 def down(options: argparse.Namespace) -> int:
-    from holdfast.clusters import choice, delivery
+    from holdfast.clusters import choice
+    from holdfast_lab import delivery
 
     platform, steps = choice.own_platform(), Steps()
     if not options.setups:
@@ -57,17 +59,18 @@ def down(options: argparse.Namespace) -> int:
 
 
 def load(options: argparse.Namespace) -> int:
-    from holdfast.clusters.embedded import platform, user_images
+    from holdfast_lab.embedded import platform, user_images
 
     user_images.load(options.file, platform.EmbeddedProvider())
     return ExitCode.OK
 
 
 def status(options: argparse.Namespace) -> int:
-    from holdfast.clusters import choice, delivery, systems
+    from holdfast.clusters import choice
     from holdfast.faults import intents
     from holdfast.kube import ApiError
     from holdfast.observer import agents
+    from holdfast_lab import delivery, systems
 
     where = choice.settle(print)
     status = where.platform.status()
@@ -132,7 +135,7 @@ def doctor(_: argparse.Namespace) -> int:
 
 
 def run_kubectl(options: argparse.Namespace) -> int:
-    from holdfast.clusters import kubectl
+    from holdfast_lab import kubectl
 
     kubectl.replace_this_process(options.arguments)
     return ExitCode.OK

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from holdfast.base.paths import shipped_dir
-from holdfast.clusters.toolchain import uv_command
+from holdfast.programs.toolchain import uv_command
 
 
 def install(folder: Path) -> Path:

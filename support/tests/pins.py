@@ -19,14 +19,14 @@ from typing import Literal
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters import conda, toolchain
-from holdfast.clusters.commands import CommandFailed, run
-from holdfast.clusters.embedded import host, images, prebuilt, programs, system_images
-from holdfast.clusters.embedded.go import Go
-from holdfast.clusters.embedded.layout import HERE
-from holdfast.clusters.systems import System
 from holdfast.profiles import USUAL
+from holdfast.programs import conda, toolchain
+from holdfast.programs.commands import CommandFailed, run
 from holdfast.report import report
+from holdfast_lab.embedded import host, images, prebuilt, programs, system_images
+from holdfast_lab.embedded.go import Go
+from holdfast_lab.embedded.layout import HERE
+from holdfast_lab.systems import System
 
 # The first command needs everything "always", and everything of one of the two routes.
 Need = Literal["always", "prebuilt", "compiled", "later"]

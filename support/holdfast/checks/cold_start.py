@@ -12,7 +12,6 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
-from holdfast.observer import recovery_budget
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.fault_injection import injector, node_faults
@@ -22,6 +21,7 @@ from holdfast.scenario.recovery import SystemHealth, read_strength
 from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, begin
+from holdfast.verdicts import recovery_budget
 
 POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from holdfast.base.waiting import Deadline
 from holdfast.checks import cold_start
+from holdfast.checks.workloads import hung_instance, liveness, replacement
 from holdfast.scenario import fault_injection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.workloads import Workload, are_complete
 from holdfast.scenario.world import World
 from holdfast.stores.store import Store
-from holdfast.workloads import hung_instance, liveness, replacement
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 

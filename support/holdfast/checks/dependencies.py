@@ -9,14 +9,14 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks import served
-from holdfast.observer.downtime import Moment, downtime
+from holdfast.checks.web.visitors import Visitors
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, unexplained_restarts
 from holdfast.scenario.incident import Incident, Judged
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores import failover, failures
 from holdfast.stores.store import store_of
-from holdfast.web.visitors import Visitors
+from holdfast.verdicts.downtime import Moment, downtime
 
 _SHOW_IT_WORKS = 10  # writes to the store before the crash
 

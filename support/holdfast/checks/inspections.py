@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from holdfast.autoscaler import autoscaler
 from holdfast.base.waiting import Unknown
 from holdfast.checks import volumes
-from holdfast.configuration import configuration, in_use
-from holdfast.quota import capacity, quota, usage
+from holdfast.checks.autoscaler import autoscaler
+from holdfast.checks.configuration import configuration, in_use
+from holdfast.checks.quota import capacity, quota, usage
+from holdfast.checks.workloads import readiness, restarts
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.leaders import Leader
 from holdfast.stores.store import Store
-from holdfast.workloads import readiness, restarts
 
 LookUp = Callable[[World], object]  # gives what the scenario's next sentences speak of
 

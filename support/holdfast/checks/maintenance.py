@@ -10,6 +10,7 @@ from holdfast.base.errors import ExitCode, Refusal, Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
 from holdfast.checks import budgets, places
+from holdfast.checks.workloads.replacement import begin_to_count
 from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import Hands
 from holdfast.kube import ApiError
@@ -21,7 +22,6 @@ from holdfast.scenario.victim import Victim, strike
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, begin
 from holdfast.stores.store import store_of
-from holdfast.workloads.replacement import begin_to_count
 
 EMPTIED = "is emptied for maintenance"
 LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the drain, and time to judge it

@@ -9,10 +9,9 @@ from dataclasses import dataclass, field
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks import places
+from holdfast.checks.workloads.replacement import await_full_number
 from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
-from holdfast.observer import recovery_budget
-from holdfast.observer.verdicts import Measurement, measure
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import affected_by_loss_of, injector, warm_up
@@ -25,7 +24,8 @@ from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores import failures
 from holdfast.stores.store import Store
-from holdfast.workloads.replacement import await_full_number
+from holdfast.verdicts import recovery_budget
+from holdfast.verdicts.verdict import Measurement, measure
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _UNREACHABLE = "node.kubernetes.io/unreachable"

@@ -10,7 +10,6 @@ from holdfast.base.waiting import Unknown
 from holdfast.faults.base import reach_of
 from holdfast.kube import Json
 from holdfast.kube.workloads import ZONE, is_schedulable
-from holdfast.observer.verdicts import Measurement
 from holdfast.scenario import disturbances, lost_nodes
 from holdfast.scenario.fault_injection import warm_up
 from holdfast.scenario.incident import WorkloadIncident
@@ -18,6 +17,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.store import Store
+from holdfast.verdicts.verdict import Measurement
 
 
 @dataclass(slots=True)

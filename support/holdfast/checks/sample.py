@@ -7,11 +7,11 @@ from math import inf
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown, briskly
-from holdfast.observer.attempts import unwatched
+from holdfast.checks.workloads.replacement import Taken
 from holdfast.observer.run import LOOK_S
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast.workloads.replacement import Taken
+from holdfast.verdicts.attempts import unwatched
 
 _AUTOSCALED = 2  # multiple of the steady rate: more for a longer time would make an autoscaler add replicas
 

@@ -6,27 +6,27 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from holdfast.autoscaler.latency import read_latency
-from holdfast.autoscaler.load_peak import LoadPeak
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.checks import sample
+from holdfast.checks.autoscaler.latency import read_latency
+from holdfast.checks.autoscaler.load_peak import LoadPeak
 from holdfast.checks.served_statistics import Served as Served
 from holdfast.checks.served_statistics import statistics_of, with_gaps
-from holdfast.observer.attempts import Attempt, Journal
-from holdfast.observer.downtime import in_words
-from holdfast.observer.gaps import Unserved
-from holdfast.observer.own_load import REMEDY
-from holdfast.observer.verdicts import came_with_our_rate, service
+from holdfast.checks.web.causes import causes_of_errors
+from holdfast.checks.workloads import fault_window, rollout
+from holdfast.checks.workloads.replacement import Deletion, Taken, await_full_number
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover
-from holdfast.web.causes import causes_of_errors
-from holdfast.workloads import fault_window, rollout
-from holdfast.workloads.replacement import Deletion, Taken, await_full_number
+from holdfast.verdicts.attempts import Attempt, Journal
+from holdfast.verdicts.downtime import in_words
+from holdfast.verdicts.gaps import Unserved
+from holdfast.verdicts.own_load import REMEDY
+from holdfast.verdicts.verdict import came_with_our_rate, service
 
 # Requests without which nothing is said.
 _DURING_GROWTH = 1000  # a tenth of a percent of them is one

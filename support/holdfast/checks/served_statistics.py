@@ -7,13 +7,13 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.gaps import Unserved
-from holdfast.observer.own_load import latency_when_spared, own_failures
-from holdfast.observer.verdicts import service
+from holdfast.checks.workloads import fault_window
 from holdfast.scenario.outages import longest_gaps
 from holdfast.scenario.traffic import Traffic
-from holdfast.workloads import fault_window
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.gaps import Unserved
+from holdfast.verdicts.own_load import latency_when_spared, own_failures
+from holdfast.verdicts.verdict import service
 
 _KNOWN_SHARE = 95  # percent: the observer computes the time in which so many were served
 

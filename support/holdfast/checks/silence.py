@@ -10,7 +10,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.dependencies import used_store
-from holdfast.observer.attempts import Attempt
+from holdfast.checks.web.visitors import PATIENT, Visitors
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import disturbances
@@ -18,7 +18,7 @@ from holdfast.scenario.disturbances import NAME_SERVICE
 from holdfast.scenario.incident import let_happen
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.web.visitors import PATIENT, Visitors
+from holdfast.verdicts.attempts import Attempt
 
 _NEEDED = 30  # requests that began during the fault
 _NOTICED_S = 1.0  # an answer that takes longer has met the fault

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from holdfast.autoscaler import sizes
 from holdfast.base.waiting import Unknown
 from holdfast.checks import cold_start, dependencies, maintenance, nodes, places, silence
+from holdfast.checks.autoscaler import sizes
 from holdfast.checks.completeness import WEBSITE
+from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.scenario import disturbances
 from holdfast.scenario.disturbances import Aim, Maker
 from holdfast.scenario.fault_injection import injector
@@ -16,7 +17,6 @@ from holdfast.scenario.incident import let_happen
 from holdfast.scenario.victim import CRASHES, LOSSES, REMOVED, SHUT_DOWN, Trouble, Victim, keep, strike
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.workloads import hung_instance, replacement, rollout
 
 _STOPPED, _SILENT = "is stopped", "stops answering"
 

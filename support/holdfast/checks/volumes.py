@@ -9,12 +9,12 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.kube import Json
+from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, is_finished
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.model import Volume, Workload
 from holdfast.profiles.stores import DATABASE, Server
-from holdfast.quota.quota import amount
 from holdfast.scenario import workloads
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.mounts import mount_point

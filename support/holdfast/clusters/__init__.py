@@ -14,11 +14,11 @@ OWN = ("k3d", "kind", EMBEDDED)
 def by_name(name: str) -> ClusterProvider:
     """The platform of that name, one of OWN; refuses an unknown one."""
     if name == EMBEDDED:
-        from holdfast.clusters.embedded.platform import EmbeddedProvider
+        from holdfast_lab.embedded.platform import EmbeddedProvider
 
         return EmbeddedProvider()
     if name in OWN:
-        from holdfast.clusters.docker import MAKERS, DockerProvider
+        from holdfast_lab.docker import MAKERS, DockerProvider
 
         return DockerProvider(MAKERS[name])
     known = ", ".join((*OWN, "existing"))

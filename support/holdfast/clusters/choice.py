@@ -14,10 +14,10 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import cache_dir, state_dir
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING, ExistingProvider
-from holdfast.clusters.systems import delivered
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import USUAL, Profile, known_profiles, load_profile, profile_names
+from holdfast_lab.systems import delivered
 
 _USUAL = "~/.kube/config"
 # Most pods have an account, CI's among them: that is no wish to test the cluster around it, so it must be asked for.

@@ -21,8 +21,8 @@ _ARCHITECTURE = "kubernetes.io/arch"  # a node label
 
 def built_for(cluster: Cluster, steps: Steps) -> tuple[Path, str]:
     """The program, and the architecture of the nodes on which it runs. Raises Refusal when it cannot be built."""
-    from holdfast.clusters.embedded import programs
-    from holdfast.clusters.embedded.layout import Folders
+    from holdfast_lab.embedded import programs
+    from holdfast_lab.embedded.layout import Folders
 
     fit = (
         one["metadata"].get("labels", {})

@@ -18,11 +18,11 @@ from holdfast.kube.autoscalers import KEEP_POD
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.workloads import not_started
-from holdfast.observer.attempts import Attempt, lateness
 from holdfast.observer.install import NAMESPACE, RESTRICTED, why_refused
 from holdfast.observer.own_pods import AFTER_SIDECAR, PROBES, container_status
-from holdfast.observer.verdicts import Verdict
 from holdfast.profiles.observer import Source
+from holdfast.verdicts.attempts import Attempt, lateness
+from holdfast.verdicts.verdict import Verdict
 
 ROLE = "load"
 WHAT = "the load generator"  # in messages

@@ -9,8 +9,8 @@ from hamcrest import equal_to
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually, steadily
-from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.clock import ClockReading
+from holdfast.verdicts.attempts import Attempt, Journal
 
 LOOK_S = 0.25  # seconds between two reads of a journal while something is waited for
 _FLUSH_S = 0.01  # seconds between two reads while a line is on its way to the file

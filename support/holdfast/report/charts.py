@@ -18,7 +18,7 @@ from importlib import import_module
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
-from holdfast.observer.downtime import in_words
+from holdfast.verdicts.downtime import in_words
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.stops import STOPPED
-from holdfast.observer.downtime import in_words
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.verdict import Result, last_told, result_of
+from holdfast.verdicts.downtime import in_words
 
 _NAME = "How long customers waited"
 _OBSERVED = "When nobody was served"

@@ -31,7 +31,7 @@ _SILENT_CHECK = "A check failed without saying what it expected."
 _SPEAKING = (AssertionError, Refusal, Unknown)
 # Errors of these packages come from the cluster or the machine below; named, not imported, because they load slowly.
 _BEHAVE = str(Path(behave.__file__).parent)
-_PLATFORM_MODULES = ("holdfast.kube", "holdfast.clusters")
+_PLATFORM_MODULES = ("holdfast.kube", "holdfast.clusters", "holdfast.programs", "holdfast_lab")
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,7 @@
 """Renders the results of a run as one HTML file that opens anywhere, also without a network.
 
 The renderer is Allure 3. It is pinned by `reports/package-lock.json`, installed once for each content of that file into
-the cache folder, and run by the Node that support/holdfast/clusters/toolchain.py finds.
+the cache folder, and run by the Node that support/holdfast/programs/toolchain.py finds.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import alone
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters import toolchain
+from holdfast.programs import toolchain
 from holdfast.report import excerpt
 from holdfast.report.folders import named_run_dir, reports_dir
 from holdfast.report.redaction import redact_tree

@@ -9,9 +9,6 @@ from pathlib import Path
 from holdfast.base.catalogue import Promise, document, promises
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_own
-from holdfast.clusters.sabotage import Sabotage
-from holdfast.clusters.sabotage import catalogue as sabotages_of
-from holdfast.clusters.systems import every
 from holdfast.report import first_page, folders, report
 from holdfast.report.catalogue_page import Breakage, Entry, render, write_page
 from holdfast.report.caveats import read_caveats
@@ -24,6 +21,9 @@ from holdfast.report.proofs import read_proofs
 from holdfast.report.summary import markdown, summary
 from holdfast.report.verdict import Judged, Verdict, judge, read_results
 from holdfast.runner.tags import promise_ids
+from holdfast_lab.sabotage import Sabotage
+from holdfast_lab.sabotage import catalogue as sabotages_of
+from holdfast_lab.systems import every
 
 _SUMMARY = "summary.md"
 _EARLIER_RUNS = 30  # that are looked through for the last word on a promise: about a month of nightly ones

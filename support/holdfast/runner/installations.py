@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.profiles.systems import resolved, systems_in
 from holdfast.runner import vocabulary
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
-from holdfast.web.generic_system import GenericSystem
 
 
 def installation_for(world: World) -> Installation:

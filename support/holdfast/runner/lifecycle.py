@@ -20,7 +20,7 @@ from holdfast.base.settings import Settings, settings_from
 from holdfast.base.waiting import Unknown
 from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
 from holdfast.checks.maintenance import demand_node
-from holdfast.clusters import bring_up, choice, optional, systems
+from holdfast.clusters import choice
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.choice import Choice
 from holdfast.clusters.existing import EXISTING
@@ -37,7 +37,7 @@ from holdfast.report.diagnostics import collect
 from holdfast.report.folders import results_dir
 from holdfast.report.formatter import also_checked, contradiction, expect_red, explain
 from holdfast.report.report import write_environment
-from holdfast.runner import order, provision, rbac
+from holdfast.runner import order, rbac
 from holdfast.runner.agreed_limits import known_defects
 from holdfast.runner.equipment import install_observer, open_fault_session, source_of_pods, stop_watch
 from holdfast.runner.guard import NothingRunGuard
@@ -53,6 +53,7 @@ from holdfast.scenario.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
+from holdfast_lab import bring_up, optional, provision, systems
 
 _NUMBERS = itertools.count(1)  # of the scenarios of this process
 

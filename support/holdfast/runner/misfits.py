@@ -11,6 +11,7 @@ from typing import Any
 
 from behave.step_registry import StepRegistry, registry
 
+from holdfast.checks.web.journeys import doing, rehearsal
 from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
 from holdfast.profiles.promised import whole_words
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS
@@ -23,7 +24,6 @@ from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
 from holdfast.scenario.disturbances import out_of_range
 from holdfast.scenario.victim import IN_THE_NETWORK, Victim
-from holdfast.web.journeys import doing, rehearsal
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 

@@ -9,7 +9,6 @@ from behave.model_type import Status
 
 from holdfast.base.errors import Skipped
 from holdfast.checks.places import why_no_zones
-from holdfast.clusters import optional, systems
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults import volumes
@@ -25,6 +24,7 @@ from holdfast.profiles.stores import DATABASE, KINDS
 from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.tags import Tag
 from holdfast.scenario.installation import component_of
+from holdfast_lab import optional, systems
 
 T = TypeVar("T")
 

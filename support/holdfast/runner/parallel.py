@@ -21,8 +21,7 @@ from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.interrupts import ONCE_MORE, handled_by, raised
-from holdfast.clusters import choice, systems
-from holdfast.clusters.capacity import SystemScheduler
+from holdfast.clusters import choice
 from holdfast.report.dead_workers import report_lost
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.guard import NothingRunGuard
@@ -32,6 +31,8 @@ from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.transfer import mark_lost, unpack
 from holdfast.runner.worker import Console, work
+from holdfast_lab import systems
+from holdfast_lab.capacity import SystemScheduler
 
 _FORK = multiprocessing.get_context("fork")
 _LAST_S = (

@@ -12,8 +12,6 @@ from typing import Any, TypeVar
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.clusters.base import ClusterProvider
-from holdfast.clusters.delivery import is_asleep
-from holdfast.clusters.systems import living_in
 from holdfast.discovery.declared import declared_in
 from holdfast.discovery.namespace import Namespace, at_once, listed, read
 from holdfast.faults.crashes.ephemeral import right_for
@@ -36,6 +34,8 @@ from holdfast.runner.subjects import Subject, subjects_of
 from holdfast.runner.tags import Tag, needs, promise_ids, waived
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.workloads import Parts, PartState
+from holdfast_lab.delivery import is_asleep
+from holdfast_lab.systems import living_in
 
 _WITHIN_S = 60.0  # seconds after which a cluster counts as not answering; one that is well takes a few
 _STAGE_S = 20.0  # for what is asked at once: who does not answer by then is named, and does not hold up the rest

@@ -12,6 +12,11 @@ from holdfast.base.errors import Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline, Unknown
+from holdfast.checks.web import outside, visitors
+from holdfast.checks.web.generic_system import GenericSystem
+from holdfast.checks.web.journeys import script
+from holdfast.checks.web.journeys.customer import Customer, wrong_answer
+from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.clients.sql import QuestionFailed
 from holdfast.clusters.base import ClusterProvider
 from holdfast.discovery.namespace import Namespace
@@ -31,11 +36,6 @@ from holdfast.scenario.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
 from holdfast.stores.store import LOOK_S, store_of
-from holdfast.web import outside, visitors
-from holdfast.web.generic_system import GenericSystem
-from holdfast.web.journeys import script
-from holdfast.web.journeys.customer import Customer, wrong_answer
-from holdfast.web.observer_blocked import refuse_if_blocked
 
 _AT_ONCE = 16  # subjects
 _BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten

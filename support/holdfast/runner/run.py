@@ -17,11 +17,11 @@ from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import settings_from
 from holdfast.base.stops import BECAUSE
-from holdfast.clusters import bring_up, choice, systems
+from holdfast.checks.quota.during_run import use_measured
+from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.kube import ApiError
 from holdfast.profiles import USUAL, Profile, load_profile
-from holdfast.quota.during_run import use_measured
 from holdfast.report import folders as places
 from holdfast.report import junit, report
 from holdfast.report.attempts import red_results
@@ -32,9 +32,10 @@ from holdfast.report.dead_workers import report_run
 from holdfast.report.labels import system_of
 from holdfast.report.summary import post
 from holdfast.report.verdict import Verdict, last_told
-from holdfast.runner import conclusion, provision, rerun, workspace
+from holdfast.runner import conclusion, rerun, workspace
 from holdfast.runner.order import SEED_VARIABLE, chosen_tags
 from holdfast.runner.reading import selection
+from holdfast_lab import bring_up, provision, systems
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
 

@@ -34,8 +34,8 @@ def unknown_sentences(undefined: Iterable[Any], known: StepRegistry, folder: Pat
 
 def _with_actions(step: Any) -> list[str]:
     """The actions of the profile that it may mean: these are closer to a team than the shipped examples' sentences."""
+    from holdfast.checks.web.journeys import doing
     from holdfast.runner.vocabulary import registered  # imports every check; an early refusal must not wait for it
-    from holdfast.web.journeys import doing
 
     repeated, names = "again and again" in step.name, doing.names(registered().profiles)
     text = " ".join(step.name.replace("again and again", "").split())

@@ -13,9 +13,9 @@ from behave.formatter.steps import StepsUsageFormatter
 from behave.matchers import ParseMatcher
 
 from holdfast.base.paths import shipped_dir
+from holdfast.checks.web.journeys import doing
 from holdfast.runner.grammar import successor
 from holdfast.runner.vocabulary import all_victims, closed_lists, registered
-from holdfast.web.journeys import doing
 
 _ORDER = ("given", "when", "then")
 _TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # listed per victim: not every fault applies to each

@@ -17,23 +17,23 @@ from behave.step_registry import registry, setup_step_decorators
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import examples_dir, shipped_dir
-from holdfast.calls import call_counts, proxy_faults
 from holdfast.checks import dependencies, inspections, network_policies, nodes, served
+from holdfast.checks.calls import call_counts, proxy_faults
 from holdfast.checks.completeness import WEBSITE, WHOLE_SYSTEM
+from holdfast.checks.configuration import secrecy, uses
+from holdfast.checks.quota import quota
 from holdfast.checks.victims import general
+from holdfast.checks.web import visitors
+from holdfast.checks.web.journeys import doing
+from holdfast.checks.workloads import rollout
 from holdfast.clients import jwt
-from holdfast.configuration import secrecy, uses
 from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
-from holdfast.quota import quota
 from holdfast.report.labels import system_of
 from holdfast.scenario import disturbances, incident, refusals
 from holdfast.scenario.victim import Victim, merged
 from holdfast.stores import words as store_words
-from holdfast.web import visitors
-from holdfast.web.journeys import doing
-from holdfast.workloads import rollout
 
 
 class Duration(float):

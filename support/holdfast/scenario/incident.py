@@ -13,11 +13,6 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Moment
-from holdfast.observer.ledger import LedgerVerdict
-from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
-from holdfast.observer.verdicts import Measurement, Verdict, measure
 from holdfast.scenario.fault_injection import Injector, after_a_loss, injector, warm_up
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.judgement import Figure as Figure
@@ -30,6 +25,11 @@ from holdfast.scenario.promised_return import PromisedReturn
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import Moment
+from holdfast.verdicts.ledger import LedgerVerdict
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.verdicts.verdict import Measurement, Verdict, measure
 
 # Reaching for what was away costs a few seconds after the fault has ended; the traffic goes on until then.
 _AFTER_S = 2.0

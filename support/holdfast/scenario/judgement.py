@@ -11,8 +11,6 @@ from math import inf, isfinite
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
-from holdfast.observer.verdicts import Verdict
 from holdfast.report.attach import attach_svg, attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.charts import failover_chart
@@ -21,6 +19,8 @@ from holdfast.report.outages import Outage
 from holdfast.scenario.measured_way import MeasuredWay, verdict_of, worst_first
 from holdfast.scenario.outage_chart import Scene, chart_of
 from holdfast.scenario.traffic import Told, Traffic
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.verdicts.verdict import Verdict
 
 Figure = tuple[str, str]  # name and value
 

@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Moment, longest_gap
-from holdfast.observer.verdicts import Measurement, Verdict
 from holdfast.scenario.traffic import Traffic
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import Moment, longest_gap
+from holdfast.verdicts.verdict import Measurement, Verdict
 
 # A broken promise is certain whatever the other ways say; short of that, no doubt hides behind a good way.
 _WORST_FIRST = ("broken", "invalid", "unknown", "inconclusive", "kept")

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from math import isfinite
 from typing import TYPE_CHECKING
 
-from holdfast.observer.attempts import Attempt
 from holdfast.report.charts import FAIL, LOST, OK, Bounds, ChartPoint, ChartSeries, FailoverChart, Span
 from holdfast.scenario.measured_way import MeasuredWay
 from holdfast.scenario.traffic import Traffic
+from holdfast.verdicts.attempts import Attempt
 
 if TYPE_CHECKING:
     from holdfast.scenario.judgement import Judgement

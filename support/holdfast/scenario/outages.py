@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from math import inf
 
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.gaps import NOTICED_S, Unserved, gaps, longest
 from holdfast.report.outages import Outage, attach_observed
 from holdfast.scenario.traffic import Told, Traffic
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.gaps import NOTICED_S, Unserved, gaps, longest
 
 
 def publish(traffic: Traffic, *, struck: bool) -> None:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.observer.attempts import Attempt, Journal, Row
-from holdfast.observer.downtime import Moment, back_since, downtime
-from holdfast.observer.relapses import Relapses, relapses
+from holdfast.verdicts.attempts import Attempt, Journal, Row
+from holdfast.verdicts.downtime import Moment, back_since, downtime
+from holdfast.verdicts.relapses import Relapses, relapses
 
 _BEYOND_S = 10.0  # for which an outage is measured beyond its limit, so that a narrow miss gets both its bounds
 

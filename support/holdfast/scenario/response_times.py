@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from math import inf
 from statistics import median_low
 
-from holdfast.observer.attempts import Attempt, Journal
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.metrics import Answers
+from holdfast.verdicts.attempts import Attempt, Journal
 
 NORMAL, _SINCE = "in normal operation", "while something was broken, changed or repaired"
 

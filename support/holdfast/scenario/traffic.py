@@ -12,12 +12,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown, briskly, eventually
 from holdfast.kube import ApiError
 from holdfast.observer.agent.pace import SLOWEST
-from holdfast.observer.attempts import Attempt, Journal, Row, newest_row
-from holdfast.observer.downtime import HOLD_S
-from holdfast.observer.ledger import StoredRow
-from holdfast.observer.own_load import REMEDY
 from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
-from holdfast.observer.verdicts import NEEDED
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.promised_return import PromisedReturn, doubts
 from holdfast.scenario.response_times import NORMAL as NORMAL
@@ -26,6 +21,11 @@ from holdfast.scenario.response_times import attach_response_times
 from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt, Journal, Row, newest_row
+from holdfast.verdicts.downtime import HOLD_S
+from holdfast.verdicts.ledger import StoredRow
+from holdfast.verdicts.own_load import REMEDY
+from holdfast.verdicts.verdict import NEEDED
 
 # holdfast's own probes, and the system's probe that addresses each pod in turn.
 DIRECT, MINORITY, CACHE, INSTANCES = "direct", "minority", "copied", "instances"

@@ -14,11 +14,11 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.stops import overload_note
 from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Marker
-from holdfast.observer.attempts import Attempt, Braked
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import redact
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt, Braked
 
 if TYPE_CHECKING:  # it begins with this module's help
     from holdfast.scenario.traffic import Traffic

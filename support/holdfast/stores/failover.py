@@ -15,11 +15,7 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Injection
 from holdfast.findings.finding import Stops, fixes
 from holdfast.kube import ApiError
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import HOLD_S, Moment
-from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.observer.run import ObserverError
-from holdfast.observer.verdicts import Measurement
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.report.charts import load_meanwhile
 from holdfast.scenario import safety
@@ -32,6 +28,10 @@ from holdfast.scenario.world import World
 from holdfast.stores.leaders import demand_one_leader_under_traffic, nothing_stopped, refuse_loss
 from holdfast.stores.store import LOOK_S, Leadership, Store, store_of
 from holdfast.stores.writers import WayWriters
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import HOLD_S, Moment
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
+from holdfast.verdicts.verdict import Measurement
 
 # How the primary was lost: it ended, fell silent, went with its node, or handed over; or a replica fell silent.
 Event = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]

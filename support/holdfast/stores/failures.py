@@ -13,8 +13,6 @@ from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
-from holdfast.observer import recovery_budget
-from holdfast.observer.downtime import Moment
 from holdfast.scenario import disturbances
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector
 from holdfast.scenario.incident import let_happen
@@ -23,6 +21,8 @@ from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, Failover, SecondFailure, begin
 from holdfast.stores.leaders import demand_one_leader
 from holdfast.stores.store import store_of
+from holdfast.verdicts import recovery_budget
+from holdfast.verdicts.downtime import Moment
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died

@@ -8,14 +8,14 @@ from dataclasses import dataclass
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Moment
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.world import World
 from holdfast.stores.failover import MEMBERS, Failover
 from holdfast.stores.store import store_of
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import Moment
 
 _SHOW_IT_WORKS = 10  # writes before the fault, and tried after the limit
 _WATCHED_S = 5.0  # seconds beyond the limit

@@ -10,9 +10,6 @@ from functools import partial
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown, eventually
 from holdfast.clients.sql import QuestionFailed
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.ledger import LedgerVerdict, StoredRow, compare
-from holdfast.observer.verdicts import NEEDED
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import lost_writes
@@ -22,6 +19,9 @@ from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover
 from holdfast.stores.store import Store, store_of
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare
+from holdfast.verdicts.verdict import NEEDED
 
 _WHOLE_S = 120.0  # seconds in which a former primary is promised to be back
 

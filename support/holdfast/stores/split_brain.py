@@ -7,7 +7,6 @@ from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown
-from holdfast.observer.overlap import Seen, judge_overlap, terms
 from holdfast.observer.run import ProbeRun
 from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.traffic import Traffic
@@ -16,6 +15,7 @@ from holdfast.stores import ledger
 from holdfast.stores.failover import Failover, term_of
 from holdfast.stores.store import store_of
 from holdfast.stores.words import ROLES
+from holdfast.verdicts.overlap import Seen, judge_overlap, terms
 
 _WATCHED_S = 20.0  # seconds without a second primary once the store has settled: the length of a lease
 

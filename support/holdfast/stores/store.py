@@ -21,8 +21,6 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
-from holdfast.observer.ledger import LedgerVerdict, StoredRow
-from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.profiles import Profile
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import DATABASE, StoreSection
@@ -35,6 +33,8 @@ from holdfast.scenario.victim import Victim
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores import disks
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
 if TYPE_CHECKING:
     from holdfast.stores.failover import Failover

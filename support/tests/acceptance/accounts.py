@@ -16,12 +16,12 @@ from hamcrest.core.matcher import Matcher
 
 from holdfast.base.paths import state_dir
 from holdfast.base.waiting import eventually
-from holdfast.clusters import kubectl
-from holdfast.clusters.embedded.layout import Folders, Node
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
 from holdfast.runner.rbac import RIGHTS_FOR
+from holdfast_lab import kubectl
+from holdfast_lab.embedded.layout import Folders, Node
+from holdfast_lab.embedded.platform import EmbeddedProvider
 
 Json = dict[str, Any]
 _WRITTEN_S = 5.0  # seconds until the log has a line: it is written with the answer

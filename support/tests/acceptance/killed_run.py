@@ -9,7 +9,6 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import state_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.reachability import Way
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
@@ -22,6 +21,7 @@ from holdfast.kube import Cluster
 from holdfast.profiles import load_profile
 from holdfast.runner.equipment import open_fault_session
 from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
+from holdfast_lab.embedded.platform import EmbeddedProvider
 
 _SHOP = "jewelry-shop"
 MACHINE = "holdfast-3"

@@ -10,10 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from holdfast.clusters.embedded import images, platform_images
-from holdfast.clusters.embedded.layout import BRIDGE, TEST_RANGE
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.report import folders as places
+from holdfast_lab.embedded import images, platform_images
+from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run
 

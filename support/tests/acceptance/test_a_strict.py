@@ -12,8 +12,7 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal, Skipped
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters.embedded.layout import Folders
-from holdfast.clusters.embedded.prebuilt import Prebuilt
+from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults import janitor
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.crashes import PodsKilled, ephemeral
@@ -34,7 +33,8 @@ from holdfast.profiles.model import Allow
 from holdfast.profiles.observer import Source
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.in_cluster.job import Job
-from holdfast.workloads.rollout import missing_image
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.embedded.prebuilt import Prebuilt
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
 from support.tests.acceptance.strict.control_plane import running, until
 

@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.kube import ApiError, Cluster, Json
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.conftest import within
 from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
 

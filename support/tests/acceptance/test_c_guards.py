@@ -15,7 +15,6 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.limits import Limits
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
@@ -30,6 +29,7 @@ from holdfast.profiles.differences import Lacks
 from holdfast.runner import rbac
 from holdfast.runner.equipment import guards_of, open_fault_session
 from holdfast.stores.postgres.cluster import SERVER
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import accounts
 from support.tests.acceptance.accounts import Audit, administrator
 from support.tests.acceptance.guards_lab import (

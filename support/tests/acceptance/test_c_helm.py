@@ -10,15 +10,16 @@ import yaml
 
 from holdfast.base.paths import cache_dir, shipped_dir, state_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters import conda, kubectl
-from holdfast.clusters.embedded.platform import EmbeddedProvider
+from holdfast.checks.workloads.rollout import missing_image
 from holdfast.faults import intents
 from holdfast.faults.lease import LABEL
 from holdfast.faults.releases import rolled_out
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
-from holdfast.workloads.rollout import missing_image
+from holdfast.programs import conda
+from holdfast_lab import kubectl
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, SYSTEMS, within
 

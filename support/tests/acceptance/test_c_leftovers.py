@@ -15,13 +15,13 @@ import pytest
 
 from holdfast.base.paths import project_dir, state_dir
 from holdfast.base.settings import new_run
-from holdfast.clusters import kubectl
-from holdfast.clusters.commands import CommandFailed
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.faults.lease import LABEL
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import OWN_IMAGE
+from holdfast.programs.commands import CommandFailed
 from holdfast.report import folders
+from holdfast_lab import kubectl
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, within
 

@@ -11,12 +11,12 @@ import pytest
 
 from holdfast.base.progress import Steps
 from holdfast.clusters import load_generator
-from holdfast.clusters.embedded.layout import Node
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.load import LoadPlan, LoadRun
 from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE, Source
+from holdfast_lab.embedded.layout import Node
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import within
 from support.tests.fakes.small_api import make_certificate, small_api

@@ -9,8 +9,6 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.clusters import kubectl
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.faults import intents
 from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.changes import Change
@@ -19,6 +17,8 @@ from holdfast.faults.intents import ByPatch
 from holdfast.faults.lease import RunLease
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.faults.sizes import ReplicasSet, ScaledDown
+from holdfast_lab import kubectl
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import within
 from support.tests.acceptance.harm.comparison import owners_of

@@ -13,11 +13,11 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.paths import project_dir
-from holdfast.clusters import kubectl
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.observer import token
 from holdfast.observer.observer import Agent
 from holdfast.report import folders
+from holdfast_lab import kubectl
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, ask_database, within
 

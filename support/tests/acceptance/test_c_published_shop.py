@@ -12,11 +12,12 @@ import yaml
 
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters import choice, delivery, kubectl, systems
-from holdfast.clusters.sabotage import Saboteur, catalogue
+from holdfast.clusters import choice
 from holdfast.report import folders
 from holdfast.report.verdict import read_results
 from holdfast_examples.jewelry_shop.binding.shops import description, new_people
+from holdfast_lab import delivery, kubectl, systems
+from holdfast_lab.sabotage import Saboteur, catalogue
 from support.tests.acceptance.conftest import BEHAVE, Ran, Run, ask_database
 
 pytestmark = pytest.mark.acceptance

@@ -18,15 +18,15 @@ from hamcrest import equal_to
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir, state_dir
 from holdfast.base.waiting import eventually, steadily
-from holdfast.clusters.embedded.layout import HOST_ADDRESS, Node
 from holdfast.faults import intents
 from holdfast.observer.observer import Agent, Observer
 from holdfast.profiles.files import file_of
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.runner.conclusion import verdict_of
+from holdfast_lab.embedded.layout import HOST_ADDRESS, Node
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import HOLDFAST, Run
-from support.tests.stopping.prometheus import Prometheus, prometheus
+from support.tests.scenario.stop_conditions.prometheus import Prometheus, prometheus
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
 

@@ -10,9 +10,10 @@ from collections.abc import Iterator
 import pytest
 
 from holdfast.base.progress import Steps
-from holdfast.clusters import choice, delivery, kubectl, systems
+from holdfast.clusters import choice
 from holdfast.clusters.base import ClusterProvider
-from holdfast.clusters.sabotage import Saboteur, catalogue
+from holdfast_lab import delivery, kubectl, systems
+from holdfast_lab.sabotage import Saboteur, catalogue
 from support.tests import parts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, SYSTEMS, Run
 

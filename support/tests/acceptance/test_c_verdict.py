@@ -14,7 +14,7 @@ from holdfast.checks import diagnosis
 from holdfast.runner import lifecycle
 from holdfast.scenario.world import World
 from support.tests import diagnoses
-from support.tests.running import own_run
+from support.tests.runner import own_run
 
 pytestmark = pytest.mark.acceptance
 

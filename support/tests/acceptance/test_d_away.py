@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.clusters import conda
-from holdfast.clusters.embedded.platform import EmbeddedProvider
-from holdfast.clusters.embedded.prebuilt import Prebuilt
+from holdfast.programs import conda
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.embedded.prebuilt import Prebuilt
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, ask_database, within
 

@@ -17,13 +17,13 @@ import pytest
 
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clusters import kubectl
 from holdfast.clusters.base import NodeFaults
-from holdfast.clusters.commands import CommandFailed
-from holdfast.clusters.embedded.platform import EmbeddedProvider
 from holdfast.faults.base import _JANITOR_GRACE_S
 from holdfast.faults.processes import Place
 from holdfast.kube.workloads import is_ready
+from holdfast.programs.commands import CommandFailed
+from holdfast_lab import kubectl
+from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.conftest import within
 from support.tests.acceptance.killed_run import FAULTS, MACHINE, SERVER, STORE, VOLUME
 

@@ -9,8 +9,9 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from statistics import median
 
-from holdfast.clusters import choice, kubectl
+from holdfast.clusters import choice
 from holdfast.profiles.systems import SYSTEMS
+from holdfast_lab import kubectl
 from support.tests.bench.rival import chaos_toolkit, incomplete_for
 from support.tests.bench.timed import BEHAVE, HOLDFAST, Timed, timed
 

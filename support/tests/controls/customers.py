@@ -7,7 +7,6 @@ from dataclasses import replace
 from typing import Any, TypeVar
 
 from holdfast.faults.base import Injection
-from holdfast.observer.attempts import Attempt, Journal
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.traffic import Traffic
@@ -15,8 +14,9 @@ from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.budgets import takeover
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.settings import failover_settings
+from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast_examples.jewelry_shop.binding.customers import SALES, Customers
-from support.tests.components.test_shop_views import DATABASE, POD
+from support.tests.checks.test_views import DATABASE, POD
 from support.tests.controls.control import fake
 
 FAULT, IN_EFFECT = 30.0, 30.5  # seconds into the run

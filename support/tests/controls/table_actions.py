@@ -6,10 +6,10 @@ from dataclasses import asdict
 from typing import Any
 
 from holdfast.checks.served import PodIdentities
+from holdfast.checks.web.journeys.customer import Customer
+from holdfast.checks.web.journeys.doing import understood
 from holdfast.observer.agent.journeys import Done
 from holdfast.profiles import Profile
-from holdfast.web.journeys.customer import Customer
-from holdfast.web.journeys.doing import understood
 from support.tests.controls.control import Control, fake, looked_at
 
 _SITE = {"url": "http://shop.example.org", "actions": {"reads the small print": {"get": "/terms"}}}

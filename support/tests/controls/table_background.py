@@ -10,11 +10,11 @@ from decimal import Decimal
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks.workloads.liveness import HungProcess
+from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer
 from holdfast.faults.processes import ContainerState
 from holdfast.stores.redis.failover import MasterFailover
-from holdfast.workloads.liveness import HungProcess
-from holdfast.workloads.replacement import Deletion
 from holdfast_examples.jewelry_shop.binding.background.gold_price import Watched
 from holdfast_examples.jewelry_shop.binding.background.queued_work import MomentBefore
 from holdfast_examples.jewelry_shop.binding.background.valuations import LostWorker, Valuation
@@ -23,7 +23,7 @@ from holdfast_examples.jewelry_shop.binding.sales.receipts import Round
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 from holdfast_examples.jewelry_shop.tests.test_shop_background import LOST, RUNNING, SLIPS, START, slips
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import SHOP, STORE
-from support.tests.components.test_shop_views import CACHE, POD
+from support.tests.checks.test_views import CACHE, POD
 from support.tests.controls.control import THING, Control, Later, fake, thing
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, customers, happened
 

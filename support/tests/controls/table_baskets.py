@@ -7,15 +7,15 @@ from types import SimpleNamespace
 from typing import Any
 
 from holdfast.faults.base import Injection
-from holdfast.observer.attempts import Attempt
 from holdfast.stores.ledger import ReadBack
 from holdfast.stores.redis.durability import ServerLoss
 from holdfast.stores.redis.failover import MasterFailover
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER
-from support.tests.components.test_shop_cache_promises import GOOD, LOSSES, REFUSALS, STORED, write
-from support.tests.components.test_shop_views import CACHE
+from support.tests.checks.test_views import CACHE
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import NO_WORLD, happened
+from support.tests.stores.test_cache_promises import GOOD, LOSSES, REFUSALS, STORED, write
 
 _FROZEN: Any = SimpleNamespace(seconds=20.0)
 _INJECTION = Injection(_FROZEN, "", "", "", "before", "after", "ended")

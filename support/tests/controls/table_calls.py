@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from holdfast.calls.backoff import Tries
-from holdfast.web.request_logs import CustomerRequests
+from holdfast.checks.calls.backoff import Tries
+from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK as ANSWER
-from support.tests.components.test_calls import CALL, LOOK, PAGE, trace
+from support.tests.checks.test_calls import CALL, LOOK, PAGE, trace
 from support.tests.controls.control import Control, Later, fake, looked_at
 
 _ASKED = CustomerRequests([ANSWER])

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from decimal import Decimal
 
-from holdfast.quota.capacity import Line, ResourceNeed
+from holdfast.checks.quota.capacity import Line, ResourceNeed
 from holdfast.scenario.installation import Versions
-from support.tests.components.test_configuration import KEPT, SECRETS, USED, changed, kept
-from support.tests.components.test_shop_budget import newcomer, without_sizes
+from support.tests.checks.test_configuration import KEPT, SECRETS, USED, changed, kept
+from support.tests.checks.test_quota_and_volumes import newcomer, without_sizes
 from support.tests.controls.control import Control, thing
 
 _ROOM, _NO_ROOM = (ResourceNeed([Line("pods", Decimal(need), Decimal(30))]) for need in (27, 28))

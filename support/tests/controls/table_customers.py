@@ -6,17 +6,17 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any
 
+from holdfast.checks.web.certificates import Certificates, Shown
+from holdfast.checks.web.ingress_nodes import Visits
+from holdfast.checks.workloads.replacement import Taken
 from holdfast.clients.http import Answer
-from holdfast.observer.verdicts import Verdict
 from holdfast.profiles.model import Web
 from holdfast.scenario.incident import Judged
 from holdfast.stores.ledger import ReadBack
-from holdfast.web.certificates import Certificates, Shown
-from holdfast.web.ingress_nodes import Visits
-from holdfast.workloads.replacement import Taken
+from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS, SALES
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER, LOST, SERVED
-from support.tests.components.test_endurance import memory
+from support.tests.checks.test_endurance import memory
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import FAULT, attempts, customers, failover
 from support.tests.fakes.certificates import issue

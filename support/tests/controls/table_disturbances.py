@@ -10,14 +10,14 @@ from holdfast.checks.maintenance import Drain
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import Hands
 from holdfast.kube import ApiError
-from holdfast.observer.attempts import Attempt
 from holdfast.profiles.observer import Source
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, MINORITY
 from holdfast.stores.isolation import Beside
 from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import SALES
-from support.tests.components.test_shop_views import POD
+from support.tests.checks.test_views import POD
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened
 from support.tests.fakes.jobs_fake import BUDGET

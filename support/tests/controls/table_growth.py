@@ -7,14 +7,14 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from holdfast.autoscaler.autoscaler import HpaRules
-from holdfast.autoscaler.load_peak import LoadPeak
-from holdfast.autoscaler.samples import Sample
-from holdfast.autoscaler.sizes import ManualScale
+from holdfast.checks.autoscaler.autoscaler import HpaRules
+from holdfast.checks.autoscaler.load_peak import LoadPeak
+from holdfast.checks.autoscaler.samples import Sample
+from holdfast.checks.autoscaler.sizes import ManualScale
 from holdfast.faults.base import Injection
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS
 from holdfast_examples.jewelry_shop.binding.settings import Own
-from support.tests.components.test_capacity import FRESH, GROWN, HPA, PLAN, POD, SAMPLE, SETTINGS, STORY, VIEW, attempt
+from support.tests.checks.test_autoscaler import FRESH, GROWN, HPA, PLAN, POD, SAMPLE, SETTINGS, STORY, VIEW, attempt
 from support.tests.controls.control import Control, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 

@@ -6,9 +6,9 @@ import base64
 import json
 from dataclasses import replace
 
-from holdfast.web.logs import ContainerLog
+from holdfast.checks.web.logs import ContainerLog
 from holdfast_examples.jewelry_shop.binding.counters import served
-from support.tests.components.test_shop_monitoring import (
+from support.tests.checks.test_monitoring import (
     ASKED,
     AWAY,
     COUNTED,

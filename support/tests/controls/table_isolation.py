@@ -12,7 +12,7 @@ from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.answers import SideBySide
 from holdfast_examples.jewelry_shop.tests.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, heard
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, PIECE, SHOP, SOLD
-from support.tests.components.test_shop_views import POD
+from support.tests.checks.test_views import POD
 from support.tests.controls.control import Control, looked_at, thing
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared
-from holdfast.web.request_logs import CustomerRequests
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.jewelry_shop.binding.sales.concurrent_sales import Rush
 from holdfast_examples.jewelry_shop.binding.sales.goods import Search
@@ -15,7 +15,7 @@ from holdfast_examples.jewelry_shop.binding.sales.opening import Opening
 from holdfast_examples.jewelry_shop.binding.sales.selling import WorkingDay
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, FEW, OK, PIECE, SOLD, SOLD_TOO, STORE
 from holdfast_examples.jewelry_shop.tests.test_shop_sums import PRICED, ROW
-from support.tests.components.test_shop_views import POD
+from support.tests.checks.test_views import POD
 from support.tests.controls.control import Control, case, fake, thing
 from support.tests.controls.table_refusals import OPENING, SALE, SIGN_IN, same
 

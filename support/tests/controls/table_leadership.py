@@ -8,20 +8,20 @@ from types import SimpleNamespace
 from typing import Any
 
 from holdfast.faults.base import Injection
-from holdfast.observer.verdicts import Verdict
 from holdfast.scenario.incident import Judged
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence
 from holdfast.stores.postgres.view import ClusterView
 from holdfast.stores.redis.failover import MasterFailover
+from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.jewelry_shop.binding.customers import SALES
-from support.tests.components.test_database_recovery import RETURN
-from support.tests.components.test_shop_cache_promises import RESTARTED, SAMPLES, sample
-from support.tests.components.test_shop_views import CACHE, DATABASE, replication, server, watched, watcher, with_member
+from support.tests.checks.test_views import CACHE, DATABASE, replication, server, watched, watcher, with_member
 from support.tests.controls import customers
 from support.tests.controls.control import Control, looked_at, thing
 from support.tests.controls.customers import NO_WORLD, SETTINGS, attempts, happened
+from support.tests.stores.test_cache_promises import RESTARTED, SAMPLES, sample
+from support.tests.stores.test_database_recovery import RETURN
 
 _FROZEN: Any = SimpleNamespace(seconds=60.0)
 _INJECTION = Injection(_FROZEN, "", "", "the supervisor was asked: accepted", "before", "after", "ended")

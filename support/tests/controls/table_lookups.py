@@ -7,8 +7,10 @@ from datetime import timedelta
 from functools import partial
 from typing import Any
 
-from holdfast.autoscaler.autoscaler import HpaRules
+from holdfast.checks.autoscaler.autoscaler import HpaRules
 from holdfast.checks.network_policies import ConnectionAttempts
+from holdfast.checks.web.request_logs import CustomerRequests
+from holdfast.checks.workloads.readiness import InternalAddresses
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.stores.leaders import Leader
@@ -19,15 +21,13 @@ from holdfast.stores.postgres.view import ClusterView
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.memory import Memory
 from holdfast.stores.redis.view import CacheView, agrees_on_one_master
-from holdfast.web.request_logs import CustomerRequests
-from holdfast.workloads.readiness import InternalAddresses
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK as ANSWER
-from support.tests.components.test_capacity import STRICTER, VIEW, aiming_also_at
-from support.tests.components.test_configuration import KEPT, LONG, kept
-from support.tests.components.test_shop_budget import budget_of, seen_quota
-from support.tests.components.test_shop_fences import OK, SILENT, WATCHER, attempt
-from support.tests.components.test_shop_monitoring import pages
-from support.tests.components.test_shop_views import ADDRESS, CACHE, DATABASE, replication, server, watched, with_member
+from support.tests.checks.test_autoscaler import STRICTER, VIEW, aiming_also_at
+from support.tests.checks.test_configuration import KEPT, LONG, kept
+from support.tests.checks.test_monitoring import pages
+from support.tests.checks.test_network_policies import OK, SILENT, WATCHER, attempt
+from support.tests.checks.test_quota_and_volumes import budget_of, seen_quota
+from support.tests.checks.test_views import ADDRESS, CACHE, DATABASE, replication, server, watched, with_member
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.fakes.shop_profile import SHOP
 

@@ -6,16 +6,16 @@ from dataclasses import replace
 
 from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.checks.volumes import Claims, DataFolder
+from holdfast.checks.web.request_logs import CustomerRequests
+from holdfast.checks.workloads.readiness import InternalAddresses, Readiness
+from holdfast.checks.workloads.restarts import End
 from holdfast.scenario.installation import Versions
-from holdfast.web.request_logs import CustomerRequests
-from holdfast.workloads.readiness import InternalAddresses, Readiness
-from holdfast.workloads.restarts import End
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, OK
-from support.tests.components.test_quiet import KILLED, LIFE, lives
-from support.tests.components.test_shop_budget import CLAIM, USER
-from support.tests.components.test_shop_fences import OK as CONNECTED
-from support.tests.components.test_shop_fences import OUTSIDER, SILENT, attempt
-from support.tests.components.test_shop_views import ADDRESS, STATE
+from support.tests.checks.test_network_policies import OK as CONNECTED
+from support.tests.checks.test_network_policies import OUTSIDER, SILENT, attempt
+from support.tests.checks.test_quota_and_volumes import CLAIM, USER
+from support.tests.checks.test_restarts import KILLED, LIFE, lives
+from support.tests.checks.test_views import ADDRESS, STATE
 from support.tests.controls.control import Control, Later, looked_at, thing
 
 _ELSEWHERE = replace(USER, folders=[DataFolder("/tmp/pg", "/")])

@@ -9,20 +9,19 @@ from typing import Any
 from holdfast.base import waiting
 from holdfast.checks.cold_start import ColdStart
 from holdfast.checks.nodes import LostNode, Node
+from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Moment
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.recovery import Restarts, SystemHealth
 from holdfast.scenario.traffic import DIRECT, THROUGH
 from holdfast.stores.failover import SecondFailure
 from holdfast.stores.redis.durability import Value
-from holdfast.workloads.replacement import Deletion
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import Moment
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, SALES
 from holdfast_examples.jewelry_shop.binding.sign_in.kept_session import Keepsakes
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, SHOP
-from support.tests.components.test_database_recovery import NOT_READY
-from support.tests.components.test_shop_views import POD, STATE
+from support.tests.checks.test_views import POD, STATE
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
 from support.tests.controls.customers import (
     FAULT,
@@ -35,6 +34,7 @@ from support.tests.controls.customers import (
     happened,
 )
 from support.tests.fakes.shop_profile import SHOP as PROFILE
+from support.tests.stores.test_database_recovery import NOT_READY
 
 RESTARTED = replace(POD, restarts=2)
 

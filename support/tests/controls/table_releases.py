@@ -7,14 +7,14 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks.workloads.hung_instance import Hanging
+from holdfast.checks.workloads.replacement import Maintenance
+from holdfast.checks.workloads.rollout import Release, Rollout
 from holdfast.clients.http import Answer
 from holdfast.scenario.workloads import Pod
-from holdfast.workloads.hung_instance import Hanging
-from holdfast.workloads.replacement import Maintenance
-from holdfast.workloads.rollout import Release, Rollout
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS
 from holdfast_examples.jewelry_shop.binding.sales.exports import LongRequests
-from support.tests.components.test_shop_operations import ASKED, LONG, OTHER, PARTS, POD, system_of
+from support.tests.checks.test_workloads import ASKED, LONG, OTHER, PARTS, POD, system_of
 from support.tests.controls.control import THING, Control, fake, thing
 from support.tests.controls.customers import INJECTION, attempts, customers
 

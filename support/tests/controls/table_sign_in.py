@@ -6,11 +6,11 @@ from dataclasses import replace
 
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast_examples.jewelry_shop.tests.test_shop_admission import BOTH, NO, everywhere
-from support.tests.components.test_shop_cache_promises import BEFORE as SIGNED_IN
-from support.tests.components.test_shop_cache_promises import VISITS
-from support.tests.components.test_shop_views import CACHE, POD
+from support.tests.checks.test_views import CACHE, POD
 from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import NO_WORLD, attempts, customers, happened
+from support.tests.stores.test_cache_promises import BEFORE as SIGNED_IN
+from support.tests.stores.test_cache_promises import VISITS
 
 STRANGER = replace(BOTH[1], answer=NO, recognised=False)
 PAGE = "page-0"

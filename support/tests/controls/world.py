@@ -16,13 +16,13 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Deadline
 from holdfast.kube import ApiError
-from holdfast.observer.verdicts import NEEDED
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.view import agrees_on_one_master
+from holdfast.verdicts.verdict import NEEDED
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop

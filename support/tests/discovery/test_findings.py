@@ -17,11 +17,11 @@ from holdfast.discovery.namespace import read_stores
 from holdfast.findings.finding import Rule, Stops
 from holdfast.scenario import fault_injection
 from holdfast.scenario.fault_injection import injector
-from support.tests.components.test_one_database import world  # noqa: F401
 from support.tests.controls.control import fake
 from support.tests.discovery.arrangements import NS, under_cnpg, under_patroni
 from support.tests.discovery.controllers import installed, manifests
 from support.tests.discovery.trial import Trial
+from support.tests.stores.test_one_database import world  # noqa: F401
 
 WORDS = {"": Stops.NOTHING, **{one.name.lower(): one for one in Stops}}
 

@@ -19,7 +19,7 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.profiles.differences import Allow
 from support.tests.fakes.faults_fakes import machine, ready_pod
 from support.tests.fakes.jobs_fake import BUDGET, WithJobs, plan_of
-from support.tests.node_agent.lab import HANDS, until
+from support.tests.faults.node_agent.lab import HANDS, until
 
 OWN = ["db-0", "site-0", "logs-0"]
 

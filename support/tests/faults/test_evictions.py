@@ -10,13 +10,13 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Unknown
+from holdfast.checks.workloads.replacement import Evictions, Maintenance, one_at_a_time
 from holdfast.faults import pods
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.authentication import SignIn
 from holdfast.kube.client import Cluster
 from holdfast.kube.kubeconfig import Access
 from holdfast.kube.transport import ApiTransport
-from holdfast.workloads.replacement import Evictions, Maintenance, one_at_a_time
 from support.tests.fakes.certificates import served
 
 Json = dict[str, Any]

@@ -14,8 +14,8 @@ from holdfast.kube.meshes import USE_WAYPOINT
 from holdfast.profiles import load_profile
 from holdfast.profiles.live import completed
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
-from support.tests.node_agent.lab import HANDS
-from support.tests.running.test_settings import written
+from support.tests.faults.node_agent.lab import HANDS
+from support.tests.profiles.test_settings import written
 
 AMBIENT = {"ambient.istio.io/redirection": "enabled"}
 PROFILE = """

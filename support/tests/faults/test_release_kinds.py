@@ -16,7 +16,7 @@ from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.profiles.model import Workload
 from support.tests.fakes.faults_fakes import FakeCluster, shop, waiting_pod
-from support.tests.faults.test_faults_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
+from support.tests.faults.test_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
 
 BROKEN = CHANGE | {"metadata": {"labels": DEFECTIVE}}
 (WORKING,), (MISSING,) = TEMPLATE["spec"]["containers"], CHANGE["spec"]["containers"]

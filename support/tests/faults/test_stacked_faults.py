@@ -4,7 +4,7 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.faults.sizes import ScaledDown
-from support.tests.faults.test_faults_releases import deployed, runner
+from support.tests.faults.test_releases import deployed, runner
 
 
 def test_the_second_is_not_taken_for_gitops_and_gitops_is_still_noticed() -> None:

@@ -17,15 +17,15 @@ from behave.model import Table
 from hamcrest import equal_to
 
 from holdfast.base.settings import settings_from
+from holdfast.checks.web import read_back, visitors
+from holdfast.checks.web.generic_system import GenericSystem
+from holdfast.checks.web.journeys import doing, records, repeated
 from holdfast.observer import run
-from holdfast.observer.ledger import LedgerVerdict
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.scenario import traffic
 from holdfast.scenario.world import World
-from holdfast.web import read_back, visitors
-from holdfast.web.generic_system import GenericSystem
-from holdfast.web.journeys import doing, records, repeated
+from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.kubelet_fake import real_agent

@@ -23,7 +23,7 @@ def unpack(archive: str, folder: Path) -> Path:
 
 def with_todays_library(folder: Path) -> Path:
     """Makes the folder a checkout in which only the library was upgraded."""
-    for package in ("holdfast", "holdfast_examples"):
+    for package in ("holdfast", "holdfast_lab", "holdfast_examples"):
         shutil.copytree(CHECKOUT / "support" / package, folder / "support" / package)
     shutil.copy(CHECKOUT / "support/__init__.py", folder / "support")
     return folder

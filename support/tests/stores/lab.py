@@ -24,9 +24,9 @@ from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import Deadline, eventually, steadily
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.agent.queries import ask
-from holdfast.observer.attempts import Attempt, Journal
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import ProbePlan
+from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.fakes.config_maps import ConfigMaps
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 

@@ -21,9 +21,9 @@ import psycopg
 import yaml
 
 from holdfast.scenario.world import World
-from support.tests.components.test_one_database import over
-from support.tests.running.test_settings import written
+from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, address, free_port, until
+from support.tests.stores.test_one_database import over
 
 USER = "postgres" if os.getuid() == 0 else None  # the server refuses to run as root
 _SETTINGS = """

@@ -11,10 +11,10 @@ from typing import Any
 
 import yaml
 
-from holdfast.observer.ledger import LedgerVerdict, compare
-from support.tests.components.test_one_database import over
-from support.tests.running.test_settings import written
+from holdfast.verdicts.ledger import LedgerVerdict, compare
+from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, until
+from support.tests.stores.test_one_database import over
 
 SIGN_IN = f"requirepass {PASSWORD}\nmasterauth {PASSWORD}\n"
 

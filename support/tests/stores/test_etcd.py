@@ -14,9 +14,9 @@ from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.plan import StoreProbe
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.workloads import Workload
-from support.tests.components.test_one_database import over
-from support.tests.running.test_settings import written
+from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, NearObserver, free_port, until
+from support.tests.stores.test_one_database import over
 
 
 @pytest.fixture

@@ -16,11 +16,11 @@ from holdfast.scenario.world import Things
 from holdfast.stores.failover import begin, demand_writes_again
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import CacheWriters
-from support.tests.components import test_shop_views as views
-from support.tests.components.test_incident import seen_by
-from support.tests.components.test_one_database import NAMES, SPACE, world  # noqa: F401 (a fixture)
+from support.tests.checks import test_views as views
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
 from support.tests.fakes.faults_fakes import machine
+from support.tests.scenario.test_incident import seen_by
+from support.tests.stores.test_one_database import NAMES, SPACE, world  # noqa: F401 (a fixture)
 
 
 def lost_master(refused: float, uncopied: float) -> Any:

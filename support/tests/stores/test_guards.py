@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Refusal
+from holdfast.checks.workloads import rollout
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff, both_ways
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.stores.redis.switchover import SentinelFailover
-from holdfast.workloads import rollout
 from support.tests.controls.control import fake
 from support.tests.stores.lab import ADDRESSES, SPACE
 from support.tests.stores.redis_lab import Servers, namespace

@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from holdfast.observer.attempts import Attempt, Outcome
-from holdfast.observer.ledger import compare
 from holdfast.scenario.incident import Incident
 from holdfast.stores import ledger
 from holdfast.stores.failover import Failover
 from holdfast.stores.writers import WayWriters
+from holdfast.verdicts.attempts import Attempt, Outcome
+from holdfast.verdicts.ledger import compare
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, namespace, read_back, running

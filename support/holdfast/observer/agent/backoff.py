@@ -2,7 +2,7 @@
 
 Trouble drops the run to its lowest rate. If that helps, the run returns to the rate that it had; if the trouble then
 comes back at once, the run stays low for longer, and goes on at half of that rate. If it does not help, the trouble is
-the target's own, and is measured at the full rate. `holdfast.observer.own_load` draws the conclusions.
+the target's own, and is measured at the full rate. `holdfast.verdicts.own_load` draws the conclusions.
 """
 
 from __future__ import annotations

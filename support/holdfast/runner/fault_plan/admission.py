@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 
 from holdfast.base.waiting import Unknown
+from holdfast.checks.workloads import rollout
 from holdfast.faults.base import Fault
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import AgentFault
@@ -15,7 +16,6 @@ from holdfast.runner.dry_runs import DryRuns
 from holdfast.scenario.hits import Hit, Means
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
-from holdfast.workloads import rollout
 
 
 class Admission:

@@ -13,6 +13,7 @@ from holdfast.base.paths import shipped_dir
 from holdfast.base.waiting import Unknown
 from holdfast.checks import nodes
 from holdfast.checks.completeness import WEBSITE
+from holdfast.checks.workloads import replacement, rollout
 from holdfast.profiles.stores import DATABASE
 from holdfast.profiles.systems import resolved, systems_in
 from holdfast.runner import vocabulary
@@ -22,7 +23,6 @@ from holdfast.scenario.hits import Announced, Hit, Means, Whom
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.victim import IN_THE_NETWORK, Victim
 from holdfast.scenario.world import World
-from holdfast.workloads import replacement, rollout
 
 Hits = Sequence[Hit] | None  # None: not known
 

@@ -6,11 +6,12 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from holdfast.autoscaler.autoscaler import growing
 from holdfast.base.waiting import Unknown
-from holdfast.calls import proxy_faults
 from holdfast.checks import cold_start, maintenance, nodes
+from holdfast.checks.autoscaler.autoscaler import growing
+from holdfast.checks.calls import proxy_faults
 from holdfast.checks.completeness import WEBSITE
+from holdfast.checks.workloads import hung_instance
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.scenario.disturbances import CUT_OFF
 from holdfast.scenario.hits import PLACES, Hit, Means, Whom
@@ -20,7 +21,6 @@ from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores import failures
 from holdfast.stores.failover import MEMBERS
-from holdfast.workloads import hung_instance
 
 Entries = Callable[[Installation, str], Sequence[str]]  # gets what the victim's pattern has captured
 

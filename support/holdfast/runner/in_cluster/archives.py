@@ -11,9 +11,9 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import cache_dir, examples_dir, is_checkout, is_own, package_dir, shipped_dir, workspace_dir
-from holdfast.clusters import toolchain
-from holdfast.clusters.commands import CommandFailed, run
-from holdfast.clusters.embedded.cache import build_once, digest, keep_newest
+from holdfast.programs import toolchain
+from holdfast.programs.cache import build_once, digest, keep_newest
+from holdfast.programs.commands import CommandFailed, run
 
 PACKAGES = "packages"  # their folder in the archive
 SHIPPED = f"{PACKAGES}/holdfast/shipped"

@@ -22,7 +22,7 @@ from holdfast.base.progress import Steps
 from holdfast.base.settings import new_run, settings_from
 from holdfast.base.stops import StopNote
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
-from holdfast.clusters import choice, load_generator, optional
+from holdfast.clusters import choice, load_generator
 from holdfast.clusters.existing import EXISTING
 from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
@@ -42,6 +42,7 @@ from holdfast.runner.order import SEED_VARIABLE, chosen_tags, seed_from
 from holdfast.runner.rbac import uses_of
 from holdfast.runner.reading import selection
 from holdfast.runner.rerun import DONE, RED_STEP
+from holdfast_lab import optional
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 _EVERY_S = 2.0  # seconds between two questions: each starts a Python in the pod

@@ -8,6 +8,7 @@ from collections.abc import Collection
 from holdfast.base.errors import ExitCode
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
+from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.clusters.base import ClusterProvider
 from holdfast.observer.install import INSTANCE, ROLE
 from holdfast.observer.instances import DAEMONSETS, installed, users_of
@@ -21,7 +22,6 @@ from holdfast.runner.uninstall.workloads import earlier_run
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
 from holdfast.stores.store import store_of
-from holdfast.web.generic_system import GenericSystem
 
 _AGAIN = "Run `holdfast profile check`, which installs an observer, and then this again"
 _STOP_S = 15.0  # for an agent to end a run's probes and clean up after them

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.observer.recovery_budget import RecoveryBudget, budget
+from holdfast.verdicts.recovery_budget import RecoveryBudget, budget
 
 # Allowances in seconds that are no settings: measured, or fixed in the programs.
 _PROMOTION = 3.0  # of which 2 are spent waiting for the silent primary's answer

@@ -8,10 +8,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from holdfast.base.waiting import Deadline
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.downtime import Downtime
-from holdfast.observer.recovery_budget import RecoveryBudget
-from holdfast.observer.verdicts import Measurement
 from holdfast.scenario.incident import Figure
 from holdfast.scenario.measured_way import MeasuredWay
 from holdfast.scenario.traffic import DIRECT
@@ -21,6 +17,10 @@ from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.settings import FailoverSettings
 from holdfast.stores.postgres.view import ClusterView, synchronous_in
 from holdfast.stores.store import LOOK_S
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import Downtime
+from holdfast.verdicts.recovery_budget import RecoveryBudget
+from holdfast.verdicts.verdict import Measurement
 
 _DIRECT_NEEDED = 80  # confirmed direct writes: at five per second as long as 200 requests at ten take, less a fifth
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.observer.ledger import StoredRow
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
 from holdfast.scenario.victim import Victim, keep, strike
 from holdfast.scenario.workloads import Pod
@@ -17,6 +16,7 @@ from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
 from holdfast.stores.postgres.view import follow_one_leader
 from holdfast.stores.store import LOOK_S, Kind
+from holdfast.verdicts.ledger import StoredRow
 
 _MAY_CREATE = "SELECT has_database_privilege(current_database(), 'CREATE') AS may"
 

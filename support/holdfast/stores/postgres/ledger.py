@@ -5,10 +5,10 @@ from __future__ import annotations
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.clients.sql import QuestionFailed, Row
-from holdfast.observer.ledger import StoredRow, row_of_table
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import Postgres
+from holdfast.verdicts.ledger import StoredRow, row_of_table
 
 _READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy node
 _CATCH_UP_S = 30.0  # seconds until a replica has replayed what the primary had written when it was asked

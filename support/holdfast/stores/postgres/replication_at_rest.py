@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
-from holdfast.observer.attempts import Attempt
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.cluster import postgres_of
+from holdfast.verdicts.attempts import Attempt
 
 _READ_ONLY = "25006"  # the database's code for a write in a read-only transaction
 _NO_TABLE = "42P01"  # and for a table that it does not know

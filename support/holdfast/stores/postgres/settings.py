@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from holdfast.observer.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.stores.postgres import budgets
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
 if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients

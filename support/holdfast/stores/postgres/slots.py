@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
+from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, mount_under
-from holdfast.quota.quota import amount
 from holdfast.scenario.mounts import mount_point
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import Postgres

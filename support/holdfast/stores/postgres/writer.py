@@ -7,9 +7,9 @@ from dataclasses import dataclass, field, replace
 
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed, place_of
+from holdfast.kube.quantities import amount
 from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.profiles.ways import Way
-from holdfast.quota.quota import amount
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_room
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger

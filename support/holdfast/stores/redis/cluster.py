@@ -15,7 +15,6 @@ from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
-from holdfast.observer import recovery_budget
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
@@ -45,6 +44,7 @@ from holdfast.stores.redis.view import (
 from holdfast.stores.store import LOOK_S, Leadership, Store
 from holdfast.stores.way_in import WayIn
 from holdfast.stores.writers import FURTHER
+from holdfast.verdicts import recovery_budget
 
 _KEYS = "keys of holdfast's writers"
 _OWN_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{FURTHER}):\d{{6}}$")  # ledger, probe and number

@@ -10,8 +10,6 @@ from dataclasses import dataclass, field, replace
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.ledger import LedgerVerdict
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
 from holdfast.scenario.incident import Figure, Incident
@@ -21,6 +19,8 @@ from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
 from holdfast.stores.store import LOOK_S
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import LedgerVerdict
 
 _SWITCHED = "+switch-master"
 _JOURNAL_S = 300  # seconds of the Sentinels' logs that are read

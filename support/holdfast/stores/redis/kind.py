@@ -10,7 +10,6 @@ from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import instances, is_ready
-from holdfast.observer.ledger import LedgerVerdict, StoredRow
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
@@ -35,6 +34,7 @@ from holdfast.stores.redis import (
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.store import Kind
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
 
 
 class RedisStore(Redis):

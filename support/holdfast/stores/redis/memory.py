@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.findings.finding import Finding
+from holdfast.kube.quantities import amount
 from holdfast.observer.observer import RespError
-from holdfast.quota.quota import amount
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, facts_of

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from holdfast.base.errors import Skipped
 from holdfast.faults.crashes import PodsKilled
-from holdfast.observer import recovery_budget
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, begin
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.writer import services_of
+from holdfast.verdicts import recovery_budget
 
 
 def lose_everything(world: World) -> Failover:

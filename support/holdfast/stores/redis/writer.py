@@ -10,8 +10,6 @@ from typing import Any
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Unknown
 from holdfast.kube import ApiError, NotFound
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.ledger import LedgerVerdict, StoredRow, compare, row_of_note
 from holdfast.observer.leftovers import Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import ProbePlan, StoreProbe
@@ -28,6 +26,8 @@ from holdfast.stores.redis.memory import RESERVE
 from holdfast.stores.redis.probe import NO_ROOM
 from holdfast.stores.redis.view import CacheView
 from holdfast.stores.writers import WayWriters
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare, row_of_note
 
 _PROBE = f"{__package__}.probe"
 _BESIDE = "beside"  # the name of a probe

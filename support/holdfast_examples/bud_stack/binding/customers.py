@@ -10,11 +10,11 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Call
 from holdfast.observer.agent.ledger_ids import read_note
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.ledger import StoredRow, row_of_table
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.installation import InClusterClient
 from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic, new_ledger
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import StoredRow, row_of_table
 from holdfast_examples.bud_stack.binding.accounts import sessions
 from holdfast_examples.bud_stack.binding.platform import GATEWAY, BudStack, bearing
 from holdfast_examples.bud_stack.binding.questions import asking, refused, usage

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
+from holdfast.checks.workloads import replacement
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.incident import let_happen
 from holdfast.scenario.victim import REMOVED, Trouble, Victim
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import redis_of
-from holdfast.workloads import replacement
 from holdfast_examples.bud_stack.binding.flush import CacheFlushed
 from holdfast_examples.bud_stack.binding.lock import LockHeld
 from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, BudStack, platform_of

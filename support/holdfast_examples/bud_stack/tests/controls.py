@@ -9,10 +9,10 @@ from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
+from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer, Call
-from holdfast.observer.attempts import Attempt as Try
 from holdfast.scenario.refusals import Asked, Attempt, Tried
-from holdfast.workloads.replacement import Deletion
+from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
 from holdfast_examples.bud_stack.binding.platform import Person

@@ -7,11 +7,11 @@ from collections.abc import Mapping, Sequence
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
+from holdfast.checks.workloads.rollout import look_at
 from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
 from holdfast.scenario.world import World
-from holdfast.workloads.rollout import look_at
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _REVERT_S = 600.0

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
 from holdfast.base.expect import expect
+from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
+from holdfast.checks.web.metrics import CountedTraffic, ExpectedRise, read_while
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call, trace_id
 from holdfast.scenario.world import World
-from holdfast.web.logs import LogFormat, LoggedDay, LoggedRequest
-from holdfast.web.metrics import CountedTraffic, ExpectedRise, read_while
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.orders import new_customer

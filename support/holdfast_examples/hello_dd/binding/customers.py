@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.expect import expect
 from holdfast.clients.answers import answered
-from holdfast.observer.ledger import StoredRow, row_of_item
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
+from holdfast.verdicts.ledger import StoredRow, row_of_item
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
 

@@ -11,14 +11,14 @@ from hamcrest import not_none
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.calls.proxy_faults import disturb
+from holdfast.checks.calls.proxy_faults import disturb
+from holdfast.checks.workloads.replacement import Busy
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.clients.sql import Row
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
-from holdfast.workloads.replacement import Busy
 from holdfast_examples.common.binding.doors import demand_open, why_shut
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.products import figure

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.checks.web.logs import WRITTEN_S
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
-from holdfast.web.logs import WRITTEN_S
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK
 
 _RECENT_S = 120  # of log that are read: a scenario's requests are younger

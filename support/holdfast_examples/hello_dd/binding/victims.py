@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.calls.proxy_faults import disturb
+from holdfast.checks.calls.proxy_faults import disturb
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from holdfast.base.waiting import Unknown
+from holdfast.checks.web.metrics import CountedTraffic, ExpectedRise, read_while
 from holdfast.scenario.world import World
-from holdfast.web.metrics import CountedTraffic, ExpectedRise, read_while
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 

@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Row
-from holdfast.observer.ledger import StoredRow, row_of_item
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, Spec, WriteProbe
 from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.writer import direct_probe
+from holdfast.verdicts.ledger import StoredRow, row_of_item
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 if TYPE_CHECKING:  # the shop knows its customers

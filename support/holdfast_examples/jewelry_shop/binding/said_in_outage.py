@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, ask_how_it_is, buy_at_instances
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from holdfast.checks.workloads import liveness
 from holdfast.scenario.victim import REMOVED, Victim, keep
-from holdfast.workloads import liveness
 from holdfast_examples.jewelry_shop.binding.background.lost_worker import lose
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
 

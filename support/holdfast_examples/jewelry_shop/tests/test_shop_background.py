@@ -12,8 +12,8 @@ import pytest
 
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks.workloads import liveness
 from holdfast.scenario.workloads import Pod
-from holdfast.workloads import liveness
 from holdfast_examples.jewelry_shop.binding.background import finished, gold_price, jobs, lost_worker, valuations
 from holdfast_examples.jewelry_shop.binding.sales import receipts
 

@@ -12,16 +12,16 @@ import pytest
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import served
+from holdfast.checks.web import request_logs
 from holdfast.clients import answers
 from holdfast.clients.http import Answer
-from holdfast.observer.ledger import LedgerVerdict
-from holdfast.observer.verdicts import Verdict
 from holdfast.scenario import comparison
 from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.installation import Versions
 from holdfast.stores import ledger
 from holdfast.stores.postgres import replication_at_rest
-from holdfast.web import request_logs
+from holdfast.verdicts.ledger import LedgerVerdict
+from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding import following
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person

@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.checks.web.logs import parsed
 from holdfast.clients.http import Answer
 from holdfast.kube.clock import refined
 from holdfast.observer.leftovers import Leftover
@@ -22,7 +23,6 @@ from holdfast.scenario.refusals import Reason
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.web.logs import parsed
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import tls_requests
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of

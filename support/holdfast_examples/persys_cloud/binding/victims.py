@@ -9,6 +9,7 @@ from functools import partial
 from hamcrest import equal_to, greater_than
 
 from holdfast.base.waiting import Unknown
+from holdfast.checks.workloads.replacement import await_full_number, stop_all
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.node_agent.effects import PodsCutOff
@@ -25,7 +26,6 @@ from holdfast.scenario.incident import Incident, let_happen
 from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
-from holdfast.workloads.replacement import await_full_number, stop_all
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.persys_cloud.binding.access import decoys

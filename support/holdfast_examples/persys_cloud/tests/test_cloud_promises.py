@@ -10,8 +10,6 @@ import pytest
 
 from holdfast.base.catalogue import document, promises
 from holdfast.base.waiting import Unknown
-from holdfast.clusters.sabotage import catalogue
-from holdfast.clusters.systems import System
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import signature
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, RUNNING, STOPPED
@@ -22,6 +20,8 @@ from holdfast_examples.persys_cloud.binding.workloads.hidden_commands import Tra
 from holdfast_examples.persys_cloud.binding.workloads.sights import against
 from holdfast_examples.persys_cloud.tests import sights as seen
 from holdfast_examples.persys_cloud.tests.sights import END, JOB, ON_A, ORDER, RECORD, RUNS, START, answer, asked, story
+from holdfast_lab.sabotage import catalogue
+from holdfast_lab.systems import System
 
 EXITED = replace(ON_A, running=False)
 PINNED = replace(ORDER, body={"id": "w", "labels": {"node": "a"}})

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import Row
 from holdfast.observer.agent.ledger_ids import read_note
-from holdfast.observer.attempts import Attempt
-from holdfast.observer.ledger import StoredRow, row_of_table
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import StoredRow, row_of_table
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import (
     CHANGE,

@@ -14,6 +14,8 @@ from hamcrest import equal_to
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
+from holdfast.checks.web.logs import parsed
+from holdfast.checks.web.metrics import figures_of
 from holdfast.clients import jwt
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
@@ -25,8 +27,6 @@ from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
-from holdfast.web.logs import parsed
-from holdfast.web.metrics import figures_of
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.svetu.binding import api, customers

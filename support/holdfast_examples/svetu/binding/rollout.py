@@ -12,11 +12,11 @@ from hamcrest import equal_to
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.checks.web.request_logs import read_request_logs
 from holdfast.report.attach import attach_table
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.world import World
-from holdfast.web.request_logs import read_request_logs
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from functools import partial
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.checks.web.metrics import CountedTraffic, ExpectedRise, read_while
+from holdfast.checks.web.request_logs import read_request_logs
 from holdfast.scenario.world import World
-from holdfast.web.metrics import CountedTraffic, ExpectedRise, read_while
-from holdfast.web.request_logs import read_request_logs
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, SIDE
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of

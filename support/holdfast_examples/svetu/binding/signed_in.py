@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.calls.proxy import proxy_of
+from holdfast.checks.calls.proxy import proxy_of
 from holdfast.clients import jwt
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.refusals import Attempt, Tried, mistakes_of

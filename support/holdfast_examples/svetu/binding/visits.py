@@ -13,13 +13,13 @@ from hamcrest import equal_to
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, throughout
+from holdfast.checks.web import request_ids
+from holdfast.checks.web.request_logs import logged_no_request, read_request_logs
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared, differences
 from holdfast.scenario.refusals import Asked, Reason
 from holdfast.scenario.world import World
-from holdfast.web import request_ids
-from holdfast.web.request_logs import logged_no_request, read_request_logs
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import (

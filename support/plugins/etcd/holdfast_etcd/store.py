@@ -10,7 +10,6 @@ from pydantic import Field
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults.base import Fault
-from holdfast.observer.ledger import StoredRow, row_of_note
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.profiles.stores import StoreSection
 from holdfast.profiles.values import Name
@@ -20,6 +19,7 @@ from holdfast.scenario.workloads import Pod
 from holdfast.stores.access import Access, access_denied
 from holdfast.stores.store import Leadership, Store
 from holdfast.stores.switchover import Switchover
+from holdfast.verdicts.ledger import StoredRow, row_of_note
 
 _ASK_S = 3.0  # seconds; a healthy member answers in milliseconds
 _RATE = 20.0  # writes per second

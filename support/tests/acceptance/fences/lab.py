@@ -16,9 +16,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from holdfast.clusters.embedded.netpol.model import Cluster, Pod, Port
-from holdfast.clusters.embedded.netpol.node import Nft
-from holdfast.clusters.embedded.netpol.table import new_frame, render
+from holdfast_lab.embedded.netpol.model import Cluster, Pod, Port
+from holdfast_lab.embedded.netpol.node import Nft
+from holdfast_lab.embedded.netpol.table import new_frame, render
 from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
 
 _PROGRAM = str(Path(__file__).with_name("fences_pod.py"))

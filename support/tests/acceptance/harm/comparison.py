@@ -4,8 +4,8 @@ import hashlib
 import json
 from fnmatch import fnmatchcase
 
-from holdfast.clusters.delivery import AWAKE_SIZE, STAMP
 from holdfast.faults.janitor_agent.restoring import MANAGER, fields_of
+from holdfast_lab.delivery import AWAKE_SIZE, STAMP
 
 NEIGHBOUR = "next-door"
 OURS = f"{MANAGER} (Update)"

@@ -5,10 +5,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
 
-from holdfast.clusters import systems
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import load_profile
+from holdfast_lab import systems
 
 COUNT = 200
 KEYS = [f"team:{{own}}:{number}" for number in range(COUNT)]  # of one slot, for Redis Cluster

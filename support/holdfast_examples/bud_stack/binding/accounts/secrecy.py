@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.checks.web import logs
 from holdfast.report.redaction import spellings
-from holdfast.web import logs
 from holdfast_examples.bud_stack.binding.accounts import sessions
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, BudStack, bearing

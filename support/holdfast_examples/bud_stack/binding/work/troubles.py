@@ -8,12 +8,12 @@ from dataclasses import dataclass
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.checks.workloads.replacement import Deletion
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario import incident
 from holdfast.scenario.fault_injection import after_a_loss, injector, warm_up
 from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.world import World
-from holdfast.workloads.replacement import Deletion
 from holdfast_examples.bud_stack.binding.checks import await_moment, left, not_accepted, nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, BudStack, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking

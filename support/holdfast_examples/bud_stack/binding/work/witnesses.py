@@ -10,11 +10,11 @@ from typing import Any
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.checks.quota.usage import quantity
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Call
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
-from holdfast.quota.usage import quantity
 from holdfast.scenario.comparison import differences
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import left, nothing_wrong

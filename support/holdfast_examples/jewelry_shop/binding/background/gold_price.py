@@ -9,9 +9,9 @@ from typing import Any
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
+from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.answers import cause_of
 from holdfast.scenario.world import World
-from holdfast.workloads.replacement import Deletion
 from holdfast_examples.jewelry_shop.binding.sales.receipts import missing_hands
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store

@@ -5,8 +5,8 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.checks.workloads.liveness import HungProcess
 from holdfast.scenario.world import World
-from holdfast.workloads.liveness import HungProcess
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import JobsMeanwhile, go_on
 from holdfast_examples.jewelry_shop.binding.customers import store_of

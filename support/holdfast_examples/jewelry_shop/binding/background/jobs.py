@@ -9,7 +9,7 @@ from itertools import pairwise
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt
 
 _NEEDED_AFTER = 20  # jobs accepted after the fault without which nothing is said: ten seconds of two a second
 

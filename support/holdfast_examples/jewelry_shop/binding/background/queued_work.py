@@ -6,12 +6,12 @@ from dataclasses import dataclass, replace
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown
-from holdfast.observer import recovery_budget
 from holdfast.report.attach import attach_table
 from holdfast.scenario.traffic import Traffic, begin
 from holdfast.scenario.world import World
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.view import CacheView
+from holdfast.verdicts import recovery_budget
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import AcceptedJobs, is_finished_once
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER

@@ -12,7 +12,6 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer, IngressClient
 from holdfast.kube import NotFound
-from holdfast.observer.attempts import Attempt
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.report.redaction import REDACTOR
@@ -20,6 +19,7 @@ from holdfast.scenario.traffic import begin
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis.view import CacheView
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
 from holdfast_examples.jewelry_shop.binding.customers import open_dashboards
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of

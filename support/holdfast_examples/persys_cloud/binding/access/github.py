@@ -11,6 +11,7 @@ from urllib.parse import parse_qsl, urlencode, urlsplit
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.checks.web.secrets_in_logs import all_secrets
 from holdfast.clients import jwt
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer, request_id
@@ -19,7 +20,6 @@ from holdfast.scenario.incident import wait_until
 from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.refusals import Attempt, mistakes_of
 from holdfast.scenario.world import World
-from holdfast.web.secrets_in_logs import all_secrets
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt

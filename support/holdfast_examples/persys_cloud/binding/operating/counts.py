@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.waiting import Unknown
+from holdfast.checks.web.metrics import Reading, labels_of, read_series
 from holdfast.scenario.world import World
-from holdfast.web.metrics import Reading, labels_of, read_series
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, PersysCloud, cloud_of

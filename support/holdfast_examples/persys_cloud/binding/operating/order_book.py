@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container

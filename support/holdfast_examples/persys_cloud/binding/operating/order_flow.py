@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.expect import expect
 from holdfast.clients.answers import answered
-from holdfast.observer.attempts import Attempt
 from holdfast.observer.plan import HttpProbe, ProbePlan, Sign, WriteProbe
 from holdfast.scenario.traffic import LONGEST_S, Traffic
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S

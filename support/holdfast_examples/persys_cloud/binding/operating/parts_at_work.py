@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.checks.workloads import readiness
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Agreement, Answers
 from holdfast.scenario.workloads import Pod, are_complete
 from holdfast.scenario.world import World
-from holdfast.workloads import readiness
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of

@@ -9,12 +9,12 @@ from itertools import cycle, islice
 from math import ceil
 
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.report.attach import attach_table
 from holdfast.report.metrics import Answers
 from holdfast.scenario.traffic import answers_of
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.persys_cloud.binding.access import github
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Order, PersysCloud, cloud_of

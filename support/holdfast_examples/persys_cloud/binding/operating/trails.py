@@ -6,10 +6,10 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
 from holdfast.clients.http import trace_id
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
-from holdfast.web.logs import LogFormat, LoggedDay, LoggedRequest
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access import certificates, github, signatures
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, moment_of

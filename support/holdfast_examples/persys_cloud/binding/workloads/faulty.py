@@ -11,11 +11,11 @@ from typing import Any
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer
-from holdfast.observer.attempts import Attempt as Asked
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.refusals import Attempt, mistakes_of
 from holdfast.scenario.traffic import answers_of
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt as Asked
 from holdfast_examples.persys_cloud.binding.access.turned_down import OUT_OF_SERVICE, TurnedDown, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Order, cloud_of

@@ -9,12 +9,12 @@ from functools import partial
 from statistics import mean
 
 from holdfast.base.waiting import Unknown
-from holdfast.observer.attempts import Attempt, newest_row
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ProbeRun
 from holdfast.report.attach import attach_table
 from holdfast.report.outages import Outage
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt, newest_row
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container, Engines

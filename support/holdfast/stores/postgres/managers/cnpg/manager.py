@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING, Any
 
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, control_plane
-from holdfast.observer.recovery_budget import RecoveryBudget
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
+from holdfast.verdicts.recovery_budget import RecoveryBudget
 
 if TYPE_CHECKING:
     from holdfast.scenario.installation import Clients

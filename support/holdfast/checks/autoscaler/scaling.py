@@ -1,0 +1,84 @@
+"""The live HPA and metrics settings, and the time budgets for scaling that follow from them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from holdfast.kube import Json, NotFound, control_plane
+from holdfast.scenario.installation import Installation
+from holdfast.verdicts import recovery_budget
+from holdfast.verdicts.recovery_budget import RecoveryBudget
+
+_DEFAULT_WINDOW_S = 300.0  # default scale-down stabilization window
+_DEFAULT_POLICY = {"type": "Percent", "value": 100, "periodSeconds": 15}  # likewise
+_MOST_STEPS = 100  # more than any agreed size has
+
+
+@dataclass(frozen=True, slots=True)
+class ScalingSettings:
+    """The settings that determine how fast the HPA scales, in seconds."""
+
+    metrics: float  # metrics resolution
+    period: float  # HPA sync period
+    pod_ready: float
+    start_delay: float
+    window: float  # scale-down stabilization window
+    down: Sequence[Json]  # scale-down policies
+    disabled: bool  # scale-down is disabled
+    exists: bool = True  # whether there is an HPA at all
+
+    @property
+    def metrics_lag(self) -> float:
+        """The longest lag of the metrics behind the load."""
+        return recovery_budget.KUBELET_S + self.metrics
+
+    def growth(self) -> RecoveryBudget:
+        """The time budget for a scale-up."""
+        return recovery_budget.growth(self.metrics, self.period, self.pod_ready, start_delay=self.start_delay)
+
+    def shrinking(self, size: int, smallest: int) -> RecoveryBudget:
+        """The time budget for a scale-down from `size` to `smallest`."""
+        step = max(float(policy["periodSeconds"]) for policy in self.down)
+        return recovery_budget.shrinking(
+            self.window, self.steps(size, smallest), self.metrics, self.period, period=step
+        )
+
+    def steps(self, size: int, smallest: int) -> int:
+        """Scale-down steps from `size` to `smallest` under the most permissive policy, which the HPA selects."""
+        taken = 0
+        while size > smallest and taken < _MOST_STEPS:
+            size -= max(1, *(_most(policy, size) for policy in self.down))
+            taken += 1
+        return taken
+
+    def blame(self) -> list[str]:
+        """The setting that forbids shrinking, if there is one."""
+        if not self.exists:
+            return ["there is no HPA"]
+        return ["scale-down is switched off in the HPA (selectPolicy Disabled)"] if self.disabled else []
+
+
+def _most(policy: Json, size: int) -> int:
+    value = int(policy["value"])
+    return value if policy["type"] == "Pods" else size * value // 100  # percent
+
+
+def read_settings(system: Installation) -> ScalingSettings:
+    """The live settings; Kubernetes' defaults when there is no HPA."""
+    agreed, platform = system.profile.autoscaler, system.profile.cluster.times
+    try:
+        spec = system.cluster.get("horizontalpodautoscalers", agreed.name, system.namespace)["spec"]
+    except NotFound:
+        spec = {}
+    down = spec.get("behavior", {}).get("scaleDown", {})
+    return ScalingSettings(
+        metrics=control_plane.metrics_resolution(system.cluster, platform.metrics_s),
+        period=control_plane.autoscaler_period(system.cluster, platform.autoscaler_s),
+        pod_ready=platform.pod_ready_s,
+        start_delay=system.clients().start_delay,
+        window=float(down.get("stabilizationWindowSeconds", _DEFAULT_WINDOW_S)),
+        down=down.get("policies") or [_DEFAULT_POLICY],
+        disabled=down.get("selectPolicy") == "Disabled",
+        exists=bool(spec),
+    )

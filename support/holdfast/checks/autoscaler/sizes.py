@@ -1,0 +1,66 @@
+"""Scales the Deployment by hand beyond the HPA's bounds, and checks that the HPA corrects it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.checks.autoscaler.autoscaler import growing, requested_cores
+from holdfast.checks.autoscaler.samples import Sample, Sampler
+from holdfast.faults.sizes import ReplicasSet
+from holdfast.profiles.model import Autoscaler
+from holdfast.report.attach import attach_figures
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.world import World
+
+SIDES = ("few", "many")
+
+
+@dataclass(frozen=True, slots=True)
+class ManualScale:
+    """A replica count that was set by hand."""
+
+    size: int
+    at: float  # on the suite's clock
+    sampler: Sampler
+
+
+def set_by_hand(world: World, side: str) -> ManualScale:
+    """Scales the application to one replica too "few" or too "many" for the profile's bounds."""
+    system, agreed = world.installation, world.installation.profile.autoscaler
+    size = agreed.min - 1 if side == "few" else agreed.max + 1
+    if size < 1:
+        raise Unknown("minReplicas is 1, and scaling to 0 replicas switches the HPA off")
+    sampler, ready = Sampler(system, requested_cores(system)), injector(world)
+    fault, at = (
+        ReplicasSet(system.namespace, system.profile.entry(growing(system.profile)).name, size),
+        SYSTEM_CLOCK.now(),
+    )
+    ready.inject(fault, [], [])
+    return ManualScale(size, at, sampler)
+
+
+def demand_correction(world: World, limit: float) -> None:
+    """Raises Broken unless the ready replicas are within the bounds again in time."""
+    by_hand = world.things.get(ManualScale)
+    matcher = is_within(world.installation.profile.autoscaler)
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - by_hand.at))
+    reason = f"A size of {by_hand.size} set by hand was not corrected within {limit:g} s"
+    seen = world.eventually(lambda _: by_hand.sampler.look(), matcher, left, reason)
+    took = SYSTEM_CLOCK.now() - by_hand.at
+    attach_figures(
+        [("corrected after", f"{took:.1f} s", f"set to {by_hand.size}, now {seen.desired}; {limit:g} s promised")]
+    )
+
+
+def is_within(agreed: Autoscaler) -> ComplaintMatcher[Sample]:
+    def complaints(seen: Sample) -> list[str]:
+        found = list(seen.trouble)
+        if not agreed.min <= seen.desired <= agreed.max:
+            found.append(f"{seen.desired} replicas are desired, {agreed.min} to {agreed.max} are agreed")
+        elif not len(seen.ready) == len(seen.living) == seen.desired:
+            found.append(f"{len(seen.ready)} of {len(seen.living)} replicas are ready, {seen.desired} are desired")
+        return found
+
+    return without_complaints(f"{agreed.min} to {agreed.max} replicas, all ready", complaints)

@@ -1,0 +1,117 @@
+"""Soak test: detects leaks of memory, file descriptors and threads under steady traffic."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.checks.web.metrics import figures_of
+from holdfast.checks.workloads.replacement import Taken
+from holdfast.report.attach import attach_table
+from holdfast.scenario import traffic
+from holdfast.scenario.incident import wait_until
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Braked
+
+_MEGABYTE = 2**20
+# Prometheus process metrics: title, divisor, unit and slack. A value may grow by 10 %, or by the slack, which covers
+# a few more concurrent requests.
+MEMORY, _GROWTH = "process_resident_memory_bytes", 0.1
+_RESOURCES = {
+    MEMORY: ("memory", _MEGABYTE, " MB", 8),
+    "process_open_fds": ("connections and files", 1, "", 20),
+    "process_threads": ("threads", 1, "", 8),
+}
+_START_TIME = "process_start_time_seconds"
+_SETTLED = 0.1  # share of the duration after which the pods count as warmed up
+_LOOK_S = 5.0  # between two checks that the traffic still runs
+_LONGEST_S = 780.0  # probes stop by themselves after 900 s, which includes their start and end
+
+MetricsByPod = Mapping[str, Mapping[str, float]]  # pod -> metric name -> value
+
+
+@dataclass(frozen=True, slots=True)
+class Endurance:
+    """Metrics of each pod that exports its memory use, after warm-up and at the end."""
+
+    early: MetricsByPod
+    late: MetricsByPod
+
+
+def watch(world: World, doing: str, seconds: float) -> Endurance:
+    """Runs this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown when that is too long.
+
+    When most of it fails it is ended: Refusal in the first tenth of the time, Broken later.
+    """
+    if seconds > _LONGEST_S:
+        raise Unknown(
+            f"the traffic runs for {_LONGEST_S / 60:g} minutes at most: repeat the scenario for a longer soak test"
+        )
+    system = world.installation
+    traffic.begin(world, customers := system.customers(doing))
+    customers.warm_up(world.suite.limits.warm_up)
+    customers.run.keep_rate()
+    rates, begun = customers.run.journal.rates, SYSTEM_CLOCK.now()
+    needed = int(seconds * sum(rates[name] for name in customers.groups or rates))
+    world.things.put(Taken(customers.run.mark("watched"), needed))
+    guard_of(world).arm()  # that mark is no fault's
+    _go_on(world, begun + _SETTLED * seconds)
+    guard_of(world).demand_going()
+    early = _read(system)
+    if braked := _go_on(world, begun + seconds):  # no overload: it had borne this rate until then
+        guard_of(world).let_fail()
+        raise Broken(
+            f"The system stopped serving after {SYSTEM_CLOCK.now() - begun:.0f} s of a load that it had borne at first."
+            f"\nSeen:      {braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
+        )
+    seen = Endurance(early, _read(system))
+    rows = [
+        (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _resources(seen)
+    ]
+    attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
+    return seen
+
+
+def _go_on(world: World, until: float) -> Braked | None:
+    """Waits for that moment, or until the observer has ended the traffic."""
+    while not (braked := guard_of(world).braked()) and (now := SYSTEM_CLOCK.now()) < until:
+        wait_until(world, min(until, now + _LOOK_S), "The customers do not go on")
+    return braked
+
+
+def _read(system: Installation) -> MetricsByPod:
+    pods = [(part, pod) for part in system.profile.workloads for pod in system.parts.ready_pods(part)]
+    told = {pod.name: figures_of(system, part, pod) for part, pod in pods}
+    return {name: figures for name, figures in told.items() if MEMORY in figures}
+
+
+def _resources(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
+    """Yields pod, resource, unit, first value, last value and slack for each metric that is in both readings."""
+    for name in sorted(seen.early.keys() & seen.late.keys()):
+        for figure, (what, size, unit, slack) in _RESOURCES.items():
+            if figure in seen.early[name] and figure in seen.late[name]:
+                yield name, what, unit, seen.early[name][figure] / size, seen.late[name][figure] / size, slack
+
+
+def needs_no_more() -> ComplaintMatcher[Endurance]:
+    """Matches when no pod restarted or leaked. Raises Unknown when no pod exports its memory use."""
+
+    def complaints(seen: Endurance) -> list[str]:
+        if not seen.early:
+            raise Unknown(f"no pod exports its memory use ({MEMORY})")
+        same = {
+            name
+            for name, late in seen.late.items()
+            if late.get(_START_TIME) == seen.early.get(name, {}).get(_START_TIME)
+        }
+        return [f"{name} was restarted or replaced" for name in sorted(seen.early.keys() - same)] + [
+            f"{name} needs more {what} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
+            for name, what, unit, first, last, slack in _resources(seen)
+            if last - first > max(slack, _GROWTH * first)
+        ]
+
+    return without_complaints("no growth of memory, file descriptors or threads after warm-up", complaints)

@@ -1,0 +1,202 @@
+"""A journey as traffic: begun again and again by the observer, with a ledger of what its writes had confirmed."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import takewhile
+from typing import Any
+
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.checks.web.journeys import script
+from holdfast.checks.web.journeys.customer import Customer, Session, target_of, wrong_answer
+from holdfast.checks.web.journeys.once import perform
+from holdfast.checks.web.journeys.records import SHOWN_S, Records, leftover_of, stored
+from holdfast.checks.web.journeys.script import Script
+from holdfast.observer.agent.journeys import SEQ
+from holdfast.observer.plan import JourneyProbe, ProbePlan
+from holdfast.profiles.actions import Action
+from holdfast.profiles.website import Journey
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import demand_room_behind
+from holdfast.scenario.traffic import LONGEST_S, OUTSIDE, THROUGH, Traffic
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import StoredRow
+
+WRITES = "writes"  # the name of the probe
+RATE = 10.0  # journeys per second
+_MOST_REQUESTS = 100.0  # per second: what they write is read back and removed one by one
+_ENTRANCE_RATE = 5.0  # journeys per second at each ingress address
+_WHO = [("customer", "customer")]
+_TRIED = "tried1"  # in the place of an attempt's number
+_TRAVEL_S, _LONGEST_S = 2.0, 25.0  # of one attempt: beside its timeouts; and at most, as the traffic ends within 30 s
+_ORPHANED_S = 45.0  # for which traffic outlives a killed run, once the janitor watches that run
+_STORED = "stored"  # in the place of a checksum: the reading action's expectations say whether a record is right
+
+
+@dataclass(slots=True)
+class Journeys(Traffic):
+    """Customers who do the same actions again and again."""
+
+    customer: Customer | None = None
+    probe: JourneyProbe | None = None
+    records: Mapping[int, Records] = field(default_factory=dict)  # by the number of the write, if it can be read
+
+    @property
+    def shown_s(self) -> float:
+        """Seconds until everything that was confirmed must be visible."""
+        return max([SHOWN_S, *(one.shown_s for one in self.records.values())])
+
+    def estimate(self, since: float) -> tuple[int, int]:
+        """How many attempts were made since then, and how many there will be if the run is killed now."""
+        assert self.customer is not None
+        assert self.probe is not None
+        made = sum(run.journal.count_without(OUTSIDE) for run in (self.run, *self.others))
+        seconds = SYSTEM_CLOCK.now() - since
+        if self.journal:
+            return made + 1, made + 1  # with the trial
+        made = max(made, int(self.probe.rate * seconds)) + 1  # the journal is not read all the time
+        goes_on = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, LONGEST_S - seconds)
+        return made, made + int(self.probe.rate * goes_on)
+
+    def writes(self, number: int) -> list[tuple[Attempt, dict[str, Any]]]:
+        """Each attempt that has sent this write, as the ledger knows it, and what the agent has noted of it."""
+        found = []
+        for one in self.attempts(self.leading, *(name for run in self.others for name in run.journal.rates)):
+            if text := one.facts.get(str(number)):
+                write, client = json.loads(text), f"{one.probe}-{number + 1}" if number else one.probe
+                found.append((replace(one, probe=client, outcome=write["outcome"], checksum=_STORED, facts={}), write))
+        return found
+
+    def ids_of(self, names: Sequence[str]) -> str:
+        """The {id} of each write that the ledger calls so."""
+        writes = (pair for number in self.records for pair in self.writes(number))
+        ids = {f"{one.probe}-{one.seq:06d}": write["session"]["values"].get("id") for one, write in writes}
+        return ", ".join(f"{name} is {ids[name]}" for name in names)
+
+    def to_be_listed(self) -> list[Attempt]:
+        return [attempt for number in self.records for attempt, _ in self.writes(number)]
+
+    def listed(self) -> list[StoredRow] | None:
+        """The writes, as the website shows them."""
+        return [row for number in self.records for row in self._rows(number)] if self.records else None
+
+    def _rows(self, number: int) -> Iterator[StoredRow]:
+        writes = self.writes(number)
+        found = self.records[number].found([write["session"] for _, write in writes])
+        for (attempt, write), (times, right) in zip(writes, found, strict=True):
+            proof = _STORED if right or times > 1 or write["outcome"] != "ok" else "otherwise"
+            yield from [StoredRow(attempt.probe, attempt.seq, proof)] * times
+
+    def look_through(self, entrances: Mapping[str, str]) -> None:
+        assert self.customer is not None
+        assert self.probe is not None
+        journey, probes = self.probe.journey, []
+        for number, (name, address) in enumerate(entrances.items()):
+            site = journey["site"] | {"base": f"{journey['site']['base'].partition(':')[0]}://{address}"}
+            steps = [one | {"id": one["id"].replace(SEQ, f"{SEQ}e{number}")} for one in journey["steps"]]
+            own = {**journey, "site": site, "steps": steps}
+            probes.append(
+                JourneyProbe(f"{THROUGH}-{name}", min(self.probe.rate, _ENTRANCE_RATE), self.probe.within, own)
+            )
+        if probes:
+            self.others.append(self.customer.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
+
+
+def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
+    """Tries the journey once, then starts it. Raises Unknown when it fails, or a write of it cannot be read back."""
+    system = customer.system
+    shares = [system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
+    trials = [tried := customer.perform(made.steps, _TRIED)]
+    records = {number: Records(customer, made, write) for number, write in enumerate(made.writes)}
+    begun: list[Journeys] = []
+
+    def sent(number: int) -> list[Mapping[str, Any]]:
+        writes = [write for one in begun for _, write in one.writes(number)]
+        return [*filter(None, (one.writes.get(str(number)) for one in trials)), *writes]
+
+    def count(number: int) -> None:
+        shares[number].stays(stored(sent(number)))
+
+    def remove(number: int) -> None:
+        records[number].remove(sent(number), shares[number])
+
+    def before(number: int) -> Session | None:
+        """An attempt up to this write, if an earlier one has its {id}: that one must not be taken for it."""
+        ids = {key: write["session"]["values"].get("id") for key, write in tried.writes.items()}
+        steps = list(takewhile(lambda step: number not in step["writes"], made.steps))
+        if ids[str(number)] not in (ids[str(key)] for step in steps for key in step["confirms"]):
+            return None
+        trials.append(part := customer.perform(steps, f"part{number:02d}"))
+        if part.step >= 0:
+            raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(part, steps)}")
+        return {"values": part.values, "cookies": part.cookies, "headers": part.headers}
+
+    for number in (number for number, one in records.items() if one.write.undo):
+        system.clean_up(f'remove what "{made.writes[number].sentence}" has written', partial(remove, number))
+    for number, write in enumerate(made.writes):  # before the removal, which may be left out or fail
+        system.clean_up(f'count what "{write.sentence}" has written', partial(count, number))
+    if tried.step >= 0:
+        raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(tried, made.steps)}")
+    readable = {
+        key: one.calibrated(tried.writes[str(key)]["session"], before(key))
+        for key, one in records.items()
+        if one.write.read
+    }
+    records |= readable
+    probe = JourneyProbe(WRITES, rate, _within(made.steps), customer.told(made.steps))
+    for share in shares:
+        share.count = lambda: (1, 1 + int(rate * LONGEST_S))
+    system.left_data.record()
+    run = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True))
+    most = _MOST_REQUESTS / script.requests(made.steps)
+    begun.append(
+        Journeys(
+            run,
+            customer.shared.prefix,
+            WRITES,
+            titles={WRITES: title},
+            most=most,
+            target=target_of(system),
+            customer=customer,
+            probe=probe,
+            records=readable,
+        )
+    )
+    for share in shares:
+        share.count = partial(begun[0].estimate, SYSTEM_CLOCK.now())
+    return begun[0]
+
+
+def start_usual(
+    system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float, patience: float = 0.0
+) -> Journeys:
+    """The journey of the profile; no timeout is shorter than `patience` seconds. Raises Unknown as `start` does."""
+    customer = Customer(system, actions)
+    for sentence in journey.first:
+        try:
+            perform(customer, customer.script().add(script.said_in(actions, sentence), _WHO), f"a customer {sentence}")
+        except Broken as broken:
+            raise Unknown(f"the journey fails before any fault is injected. {broken}") from broken
+    made = customer.script(repeated=True)
+    for sentence in journey.again:
+        made.add(script.said_in(actions, sentence), _WHO)
+    for step in made.steps if patience else ():
+        step["timeout_s"], step["connect_s"] = max(step["timeout_s"], patience), patience
+    demand_room(customer, made)
+    return start(customer, made, " and ".join(journey.again), rate)
+
+
+def demand_room(customer: Customer, made: Script) -> None:
+    """Raises Refusal if the journey writes, and a store that its website uses is nearly full."""
+    if any(step["method"] not in ("GET", "HEAD") for step in made.steps):
+        demand_room_behind(customer.system)
+
+
+def _within(steps: Sequence[script.Step]) -> float:
+    """One answer may take its whole timeout, not each of them."""
+    return min(
+        _LONGEST_S, float(max(one["timeout_s"] for one in steps) + sum(one["wait_s"] for one in steps)) + _TRAVEL_S
+    )

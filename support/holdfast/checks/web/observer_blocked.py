@@ -1,0 +1,146 @@
+"""Tells a blocked observer (NetworkPolicy, service mesh, DNS, firewall) from a website that is down."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Collection
+from ipaddress import ip_address, ip_network
+from typing import TYPE_CHECKING
+
+from holdfast.base.waiting import Unknown
+from holdfast.checks.web.ingress import unserved_ingresses
+from holdfast.clients.http import Answer, Call
+from holdfast.kube import ApiError, Json
+from holdfast.kube.meshes import SIDECARS
+from holdfast.kube.policies import letting_in
+from holdfast.kube.selectors import selects
+from holdfast.observer.install import NAMESPACE
+from holdfast.scenario.installation import Installation
+
+if TYPE_CHECKING:  # avoids an import cycle
+    from holdfast.checks.web.generic_system import GenericSystem
+
+_ROLE = {"holdfast.dev/role": "observer"}
+_NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
+_RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
+_CUT = re.compile(r"reset|line was cut", re.IGNORECASE)  # as a mesh that demands mutual TLS ends a plain connection
+_DROPPED = re.compile(r"not connected: (time is over|.*(unreachable|no route|\[Errno (101|113)\]))", re.IGNORECASE)
+_UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
+
+
+def refuse_if_blocked(system: GenericSystem, pages: Collection[Answer]) -> None:
+    """Raises Unknown with the remedy when these responses, one per address, suggest that only the observer is blocked.
+
+    A Service without endpoints or an Ingress without a controller fails real clients, too, and is left to the caller.
+    """
+    site = system.profile.site
+    if not pages or any(map(_got_in, pages)) or _has_no_endpoints(system):
+        return
+    silent = not any(page.status for page in pages)
+    why = (_by_policy(system) if silent else "") or _by_mesh(system, pages)
+    if silent and not why and not unserved_ingresses(system, site):
+        why = _by_network(system, pages)
+    again = [Call("GET", site.page)] * _RETRIES
+    if why and not any(_got_in(page) for way in system.ways.values() for page in way.send_all(again)):
+        raise Unknown(f"The observer cannot get to {site.url}, so nothing is known of its customers.\n{why}")
+
+
+def _got_in(page: Answer) -> bool:
+    """Whether there is an answer, other than the refusal of Istio's or Linkerd's sidecar."""
+    by_sidecar = page.text.startswith("RBAC: access denied") or "l5d-proxy-error" in page.headers
+    return bool(page.status) and not (page.status == 403 and by_sidecar)
+
+
+def _has_no_endpoints(system: Installation) -> bool:
+    name = system.profile.site.service
+    if not name:
+        return False
+    there = {one["metadata"]["name"] for one in system.cluster.list("services", system.namespace)}
+    return name not in there or not system.addresses.arrivals(name)
+
+
+def _by_policy(system: Installation) -> str:
+    """A NetworkPolicy that blocks only the observer. One behind an ingress controller blocks real clients, too."""
+    for pod in _endpoint_pods(system):
+        chosen = _selecting(system.cluster.list("networkpolicies", system.namespace), "Ingress", _labels(pod))
+        rules = [rule for one in chosen for rule in one["spec"].get("ingress") or []]
+        if chosen and not any(_admits_observer(system, rule) for rule in rules):
+            ports = [one.target for one in system.addresses.arrivals(system.profile.site.service)]
+            command = letting_in(system.namespace, chosen[0], ports)
+            return f"The NetworkPolicy {_names(chosen)} in {system.namespace} does not let it in. Let it: {command}"
+    with contextlib.suppress(ApiError):  # this RBAC permission is optional
+        chosen = _selecting(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _ROLE)
+        if chosen and not any(not rule for one in chosen for rule in one["spec"].get("egress") or []):
+            return (
+                f"The NetworkPolicy {_names(chosen)} in {NAMESPACE} limits its egress. Add one with `egress: [{{}}]`."
+            )
+    return ""
+
+
+def _endpoint_pods(system: Installation) -> list[Json]:
+    """The pods that the observer connects to directly: the Service's endpoints, if the URL is a Service."""
+    name = system.profile.site.service
+    behind = {one.ip for one in system.addresses.arrivals(name)} if name else set()
+    pods = system.cluster.list("pods", system.namespace) if behind else []
+    return [pod for pod in pods if pod.get("status", {}).get("podIP") in behind]
+
+
+def _selecting(policies: Collection[Json], way: str, labels: Json) -> list[Json]:
+    chosen = [one for one in policies if selects(one["spec"].get("podSelector", {}), labels)]
+    return [one for one in chosen if way in one["spec"].get("policyTypes", ["Ingress"])]
+
+
+def _names(policies: Collection[Json]) -> str:
+    return ", ".join(one["metadata"]["name"] for one in policies)
+
+
+def _admits_observer(system: Installation, rule: Json) -> bool:
+    """Ignores ports: a rule with the wrong port blocks real clients, too."""
+    if not rule.get("from"):
+        return True
+    home = system.cluster.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}
+    observers = [pod for pod in system.cluster.list("pods", NAMESPACE) if selects({"matchLabels": _ROLE}, _labels(pod))]
+    return any(_is_peer(peer, pod, {**home, _NAME: NAMESPACE}) for peer in rule["from"] for pod in observers)
+
+
+def _labels(pod: Json) -> Json:
+    return pod["metadata"].get("labels") or {}
+
+
+def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
+    if block := peer.get("ipBlock"):
+        address, ranges = pod.get("status", {}).get("podIP"), [block["cidr"], *(block.get("except") or [])]
+        inside = [ip_address(address) in ip_network(one, strict=False) for one in ranges] if address else []
+        return inside[:1] == [True] and not any(inside[1:])
+    spaces = peer.get("namespaceSelector")  # without one, it means pods of the policy's own namespace
+    return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, _labels(pod))
+
+
+def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
+    specs = [
+        pod["spec"] for pod in _endpoint_pods(system) if all(page.status or _CUT.search(page.error) for page in pages)
+    ]
+    names = {one["name"] for spec in specs for one in [*spec["containers"], *spec.get("initContainers", [])]}
+    if sidecar := next((name for name in SIDECARS if name in names), ""):
+        return (
+            f"The pods are in a service mesh ({sidecar}), and the observer is not. Let the mesh accept plain "
+            f"connections from the namespace {NAMESPACE}, or put the public `url` into the profile."
+        )
+    return ""
+
+
+def _by_network(system: Installation, pages: Collection[Answer]) -> str:
+    """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
+    site = system.profile.site
+    if not site.service and all(_UNRESOLVED.search(page.error) for page in pages):
+        return (
+            f"The cluster's DNS does not resolve {site.address or site.hostname}. "
+            "Put the IP address of the load balancer into the profile (key `address` of the website)."
+        )
+    if all(_DROPPED.search(page.error) or _UNRESOLVED.search(page.error) for page in pages):
+        return (
+            f"No connection was established ({next(iter(pages)).error}). Let pods of the namespace {NAMESPACE} through "
+            "every firewall and NetworkPolicy on the way, or name an `address` in the profile that they reach."
+        )
+    return ""

@@ -1,0 +1,139 @@
+"""Generic website traffic: continuous page requests or writes, as the profile describes them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from holdfast.base.waiting import Unknown
+from holdfast.checks.web import outside
+from holdfast.checks.web.ingress import unasked_paths, unserved_host
+from holdfast.checks.web.journeys import repeated
+from holdfast.checks.web.journeys.customer import target_of
+from holdfast.checks.web.observer_blocked import refuse_if_blocked
+from holdfast.checks.web.pages import BROWSER
+from holdfast.checks.web.pages import open_page as open_page
+from holdfast.checks.web.pages import wrong_with as wrong_with
+from holdfast.observer.plan import HttpProbe, ProbePlan
+from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
+
+if TYPE_CHECKING:  # avoids an import cycle
+    from holdfast.checks.web.generic_system import GenericSystem
+
+LOOKS = "looks"
+PATIENT = "patiently using the website"
+_PATIENCE_S = 20.0  # of those customers, for each answer: twice what is promised
+_MOST_LOOKS = 300.0  # per second: each has a new connection, whose port is taken for a minute, and there are 28,000
+_IN_EFFECT = 100  # requests during a fault that a verdict needs
+_ENTRANCE_RATE = 10.0  # requests per second at each ingress address
+# Seconds that a slow request takes to send. At the usual rate about 25 are in flight, so every pod has one when it
+# gets SIGTERM; fast requests hit that moment only by chance.
+_SLOW_LINE_S = 0.5
+
+
+@dataclass(slots=True)
+class Visitors(Traffic):
+    """Traffic that is defined by the profile alone."""
+
+    system: GenericSystem | None = None
+
+    def request(self) -> tuple[str, Mapping[str, str]]:
+        """See Traffic: the profile's page."""
+        assert self.system is not None
+        probe = _page_probe(self.system, LOOKS, 1.0)
+        return probe.urls[0], probe.headers
+
+    def look_through(self, entrances: Mapping[str, str]) -> None:
+        assert self.system is not None
+        scheme = self.system.website.base.partition(":")[0]
+        probes = [
+            _page_probe(self.system, f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}")
+            for name, address in entrances.items()
+        ]
+        if probes:
+            self.others.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
+
+
+def _page_probe(system: GenericSystem, name: str, rate: float, base: str = "") -> HttpProbe:
+    """Raises Unknown when the page fails before any fault is injected."""
+    site = system.profile.site
+    page = open_page(system.website, site)
+    if wrong := wrong_with(page, site):
+        refuse_if_blocked(system, [page])
+        told = "; ".join([*unserved_host(system, [page]), wrong])
+        raise Unknown(f"the website does not serve before any fault is injected: {told}")
+    url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER}
+    return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
+
+
+def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpProbe]:
+    """By workload: whatever is hit is also asked. Any answer of its own shows that it is there, even a 404."""
+    found = {}
+    for number, (part, path) in enumerate(unasked_paths(system, system.profile.site).items()):
+        status = system.website.send("GET", path, headers=BROWSER).status
+        if not 0 < status < 500:
+            raise Unknown(f"the {part} does not serve {path} before any fault is injected: {status or 'no answer'}")
+        url, name = system.website.base + path, f"{LOOKS}-{number + 2}"
+        found[part] = replace(page, name=name, urls=[url], expect_status=[status], expect_words="")
+    return found
+
+
+def _look(system: GenericSystem, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
+    page = _page_probe(system, LOOKS, rate)
+    page = replace(page, sending_s=sending_s, within=max(page.within, patience), connect_s=patience)
+    others = _other_backends(system, page)
+    run = system.observer.start(ProbePlan([page, *others.values()], LONGEST_S, yields=True))
+    made = Visitors(run, "", LOOKS, beside=[one.name for one in others.values()], system=system, dense=True)
+    made.titles, made.most, made.needed_in_effect = {LOOKS: "looks at pages"}, _MOST_LOOKS, _IN_EFFECT
+    made.target, made.sending_s, made.patience = target_of(system), sending_s, patience
+    if others:
+        made.groups = {LOOKS: system.profile.site.page, **{one.name: part for part, one in others.items()}}
+        made.titles = {**made.titles, **{one.name: f"requests to the {part}" for part, one in others.items()}}
+    return made
+
+
+def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
+    return _look(system, rate, _SLOW_LINE_S)
+
+
+def _use(system: GenericSystem, rate: float, patience: float = 0.0) -> Traffic:
+    """The profile's journey; pages where it has none."""
+    site = system.profile.site
+    if not (usual := site.usual):
+        return _look(system, rate, patience=patience)
+    refuse_if_blocked(system, [open_page(system.website, site)])
+    return repeated.start_usual(system, *usual, rate, patience)
+
+
+def _use_patiently(system: GenericSystem, rate: float) -> Traffic:
+    """Never denser during a fault: every request may hang."""
+    made = _use(system, rate, _PATIENCE_S)
+    made.patience, made.dense = _PATIENCE_S, False
+    return made
+
+
+def _write(system: GenericSystem, rate: float) -> Traffic:
+    """Raises Unknown when the profile has no journey with a write, or that cannot be read back."""
+    if not system.profile.site.has_write:
+        raise Unknown("the website has no `write`, and no `journey` with an action that is `confirmed_by` another")
+    return _use(system, rate)
+
+
+# Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in
+# which several requests must arrive; background traffic beside a load peak must stay light.
+DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Traffic], float]] = {
+    "looking at pages": (_look, 50.0),
+    "looking at pages over slow connections": (_look_slowly, 50.0),
+    "looking at pages as usual": (_look, 10.0),
+    "writing": (_write, repeated.RATE),
+    "using the website": (_use, repeated.RATE),
+    PATIENT: (_use_patiently, 5.0),
+}
+
+
+def come(system: GenericSystem, doing: str) -> Traffic:
+    """Starts this kind of continuous traffic."""
+    begin, rate = DOING[doing]
+    return outside.beside(system, partial(begin, system), system.pace(rate))

@@ -1,0 +1,114 @@
+"""The window in which a lost pod or a rollout can fail requests, and whether enough requests fell into it.
+
+It lasts until the last old pod is gone and every proxy can know it. A release may be over in two seconds, and the
+requests of the minute after it say nothing about it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from math import inf
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.checks.workloads import rollout
+from holdfast.report.attach import attach_table
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.incident import wait_until
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.workloads import all_pods
+from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import downtime
+
+_KNOWN_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
+_OVER_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised
+_BLIND_S = 0.25  # a gap between requests in which an outage can pass unseen
+_MOST_BLIND = 0.01  # of the time, as for the whole observation
+
+
+@dataclass(frozen=True, slots=True)
+class FaultWindow:
+    """The requests that began while a fault was in effect."""
+
+    requests: int
+    seconds: float
+    blind: float  # seconds of it that lay in pauses long enough to hide an outage
+    needed: int
+    throttled: Sequence[str] = ()  # what a rate limit has done, with its remedy
+
+    def demand_enough(self) -> None:
+        """Raises Unknown unless these requests would have met an outage."""
+        when = f"in the {self.seconds:.1f} s in which the fault was in effect"
+        remedy = "run it again on a host that is less busy, with a lower HOLDFAST_PATIENCE if that is set"
+        remedy = next(iter(self.throttled), remedy)
+        if self.requests < self.needed:
+            raise Unknown(f"only {self.requests} of {self.needed} requests were made {when}: {remedy}")
+        if self.blind > _MOST_BLIND * self.seconds:
+            raise Unknown(f"the observer made no request for {self.blind:.2f} s {when}: {remedy}")
+
+
+def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: float) -> FaultWindow:
+    """Counts the attempts that began between `since` and `until` (or the last attempt); also attached to the step."""
+    until = min(until, max([since, *(one.start for one in attempts)]))
+    starts = sorted(one.start for one in attempts if since <= one.start <= until)
+    pauses = [later - earlier for earlier, later in pairwise([since, *starts, until])]
+    counted = {one.probe for one in attempts}
+    slot = 1 / max((rate for name, rate in traffic.run.journal.lowest_rates.items() if name in counted), default=inf)
+    blind = sum(one for one in pauses if one > slot + _BLIND_S)
+    rows = [
+        ("in effect for", f"{until - since:.1f} s"),
+        ("requests meanwhile", f"{len(starts)}, of {traffic.needed_in_effect} that are needed"),
+        ("longest pause between two", f"{max(pauses) * 1000:.0f} ms"),
+    ]
+    attach_table("While the fault was in effect", ["figure", "value"], rows)
+    return FaultWindow(len(starts), until - since, blind, traffic.needed_in_effect, traffic.rate_limit())
+
+
+def await_end(world: World) -> float:
+    """Waits until rollouts are complete and old pods are gone; returns that moment on the observer's clock.
+
+    Raises Unknown on timeout.
+    """
+
+    def left(_: Deadline) -> list[str]:
+        leaving = [f"{pod.name} is terminating" for pod in all_pods(world.installation) if pod.leaving]
+        return [*rollout.under_way(world), *leaving]
+
+    over: ComplaintMatcher[list[str]] = without_complaints("no rollout under way and no pod terminating", list)
+    try:
+        world.eventually(left, over, _OVER_S, "The fault must be over before it is judged", must_take_it=True)
+    except Broken as broken:
+        raise Unknown(str(broken)) from broken
+    wait_until(world, SYSTEM_CLOCK.now() + _KNOWN_S, "The customers do not go on")
+    world.traffic.thin_out()
+    return world.traffic.run.mark("over")
+
+
+def roll_back(world: World) -> float:
+    """Rolls a website's releases back under traffic, since a rollback is a rollout like any other.
+
+    Returns its start on the observer's clock; infinity when there is nothing to roll back.
+    """
+    releases = rollout.open_releases(world) if world.installation.is_website else []
+    if not releases or world.traffic.journal:
+        return inf
+    begun = world.traffic.run.mark("rollback")
+    for injection in releases:
+        if not rollout.is_stuck(world):  # if it is stuck, the old pods are still there
+            world.traffic.thicken()
+        injector(world).end(injection)
+        await_end(world)
+    return begun
+
+
+def of_rollback(attempts: Sequence[Attempt], since: float) -> list[str]:
+    """Describes the requests that failed during holdfast's own rollback; empty when none did."""
+    later = [one for one in attempts if one.start >= since]
+    failed = sum(not one.ok for one in later)
+    if not failed:
+        return []
+    away = downtime(later, since).lower
+    return [f"{failed} requests failed within {away:.1f} s while holdfast itself rolled the release back"]

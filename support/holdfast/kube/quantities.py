@@ -1,0 +1,18 @@
+"""Kubernetes quantities, such as 200m or 1Gi, as numbers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from decimal import Decimal
+
+from kubernetes.utils.quantity import parse_quantity
+
+
+def amount(text: object) -> Decimal:
+    """Parses a Kubernetes quantity such as 200m or 1Gi."""
+    parse: Callable[[object], Decimal] = parse_quantity  # untyped in its package
+    return parse(text)
+
+
+def amounts(figures: Mapping[str, object] | None) -> dict[str, Decimal]:
+    return {name: amount(text) for name, text in (figures or {}).items()}

@@ -1,0 +1,83 @@
+"""Prebuilt programs from conda-forge, installed into the cache by whichever conda client the host has."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.locks import alone
+from holdfast.base.progress import Steps
+from holdfast.programs.cache import digest, remove
+from holdfast.programs.commands import CommandFailed, run
+
+CLIENTS = ("micromamba", "mamba", "conda")
+MISSING = "micromamba, mamba or conda is not on the PATH"
+CHANNEL = ("--override-channels", "--channel", "conda-forge")
+
+
+def client() -> str | None:
+    """The first conda client on the PATH."""
+    return next(filter(None, map(shutil.which, CLIENTS)), None)
+
+
+@dataclass(frozen=True)
+class Environment:
+    """A conda environment in the cache. Its version ranges are resolved once; `holdfast down --purge` forgets them."""
+
+    name: str
+    specs: Sequence[str]
+    cache: Path
+
+    @property
+    def prefix(self) -> Path:
+        return self.cache / "conda" / f"{self.name}-{digest(self.specs)}"
+
+    @property
+    def bin(self) -> Path:
+        return self.prefix / "bin"
+
+    @property
+    def _mark(self) -> Path:
+        """Packages record their prefix, so an environment cannot be made elsewhere and renamed when it is whole."""
+        return self.prefix / ".complete"
+
+    def is_there(self) -> bool:
+        return self._mark.exists()
+
+    def builds(self) -> list[str]:
+        """What the ranges were resolved to: name, version and build of each package."""
+        return sorted(record.stem for record in (self.prefix / "conda-meta").glob("*.json"))
+
+    def version(self, package: str) -> str:
+        (record,) = (self.prefix / "conda-meta").glob(f"{package}-[0-9]*.json")
+        return str(json.loads(record.read_text(encoding="utf-8"))["version"])
+
+    def install(self, steps: Steps) -> None:
+        """Installs it if missing. Raises Refusal with the client's last output, which names the package."""
+        if self.is_there():
+            return
+        program = client()
+        if not program:
+            remedy = "Install one of them, or run `holdfast down` so that the next cluster is compiled."
+            raise Refusal(f"{self.name} cannot be fetched from conda-forge: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
+        with alone(self.prefix.with_suffix(".lock")):
+            if not self.is_there():
+                with steps.step(f"fetching {', '.join(self.specs)} from conda-forge", usually_s=20):
+                    self._create(program)
+
+    def _create(self, program: str) -> None:
+        remove(self.prefix)
+        packages = {"CONDA_PKGS_DIRS": str(self.cache / "conda" / "packages")}
+        try:
+            run([program, "create", "--yes", "--quiet", "--prefix", self.prefix, *CHANNEL, *self.specs], env=packages)
+        except CommandFailed as failed:
+            raise Refusal(
+                f"{self.name} could not be fetched from conda-forge: {failed}.",
+                "Check that conda-forge is reachable, then run the same command again.",
+                ExitCode.BUILD_FAILED,
+            ) from failed
+        self._mark.touch()

@@ -1,0 +1,58 @@
+"""Brings up a cluster with those of the wanted systems whose programs can be had."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+from holdfast.base.progress import Steps
+from holdfast.clusters.base import ClusterProvider
+from holdfast_lab import delivery, optional
+from holdfast_lab.systems import System
+
+
+def up(
+    wanted: Callable[[], Sequence[System]],
+    nodes: int,
+    platform: ClusterProvider,
+    steps: Steps,
+    meanwhile: Callable[[], object] = tuple,
+) -> None:
+    """Bring the cluster up with the systems that can be had. Raises Refusal.
+
+    `wanted` is asked twice: a cluster that was off could not tell what is delivered there. `meanwhile` runs while
+    the systems start.
+    """
+    platform.up(nodes, lambda: delivery.archives(deliverable(wanted(), platform, steps), platform, steps))
+    with ThreadPoolExecutor(max_workers=1) as beside:
+        other = beside.submit(meanwhile)
+        delivery.deliver_all(deliverable(wanted(), platform, steps), platform, steps)
+    other.result()
+
+
+def can_add(platform: ClusterProvider) -> bool:
+    """Whether optional programs can be installed there. Without root `up` refuses, and must not compile first."""
+    return platform.name != "existing" and os.geteuid() == 0
+
+
+def add(names: Sequence[str], platform: ClusterProvider, steps: Steps) -> None:
+    """Build optional programs for the next `up` of a platform."""
+    if can_add(platform):
+        optional.add(names, steps)
+
+
+def deliverable(wanted: Sequence[System], platform: ClusterProvider, steps: Steps) -> Sequence[System]:
+    """All but those that consist of an optional program that cannot be had. Raises Refusal when none is left."""
+    if platform.name == "existing":
+        return wanted
+    optional.add([name for one in wanted for name in one.consists_of], steps)
+    left = [one for one in wanted if not unavailable_part(one)]
+    if wanted and not left:
+        raise optional.refusal_for(unavailable_part(wanted[0]))
+    return left
+
+
+def unavailable_part(system: System) -> str:
+    """The optional program without which a system cannot be delivered in this run; empty if there is none."""
+    return next(filter(optional.unavailable, system.consists_of), "")

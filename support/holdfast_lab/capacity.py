@@ -1,0 +1,36 @@
+"""Saves host capacity: during faults, load and scaling, all other example systems are scaled to zero."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from holdfast.base.progress import Steps
+from holdfast.clusters.base import ClusterProvider
+from holdfast_lab import delivery, systems
+from holdfast_lab.systems import System
+
+
+@dataclass
+class SystemScheduler:
+    """Keeps only the example systems under test running; does nothing on an existing cluster."""
+
+    platform: ClusterProvider
+    steps: Steps = field(default_factory=Steps)
+    everybody: Sequence[System] = field(default_factory=lambda: systems.named(systems.ALL))
+    _namespaces: Sequence[str] = ()  # of the systems that are running
+
+    def make_for(self, *namespaces: str) -> None:
+        """Scales the systems of these namespaces up and all others to zero. Raises Refusal unless they get Ready."""
+        if namespaces == self._namespaces:
+            return
+        self._namespaces = namespaces
+        here = [one for one in self.everybody if one.namespace in namespaces]
+        delivery.put_to_sleep([one for one in self.everybody if one not in here], self.platform, self.steps)
+        delivery.wake(here, self.platform, self.steps)
+
+    def give_back(self) -> None:
+        """Scales all systems up again, if any may have been scaled down."""
+        if self._namespaces:
+            delivery.wake(self.everybody, self.platform, self.steps)
+            self._namespaces = ()

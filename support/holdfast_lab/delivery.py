@@ -1,0 +1,398 @@
+"""Deploys example systems and waits until they are Ready; scales them to zero ("asleep") and back.
+
+How a system describes itself: support/holdfast_lab/systems.py.
+"""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import json
+import time
+from collections.abc import Collection, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import cached_property, partial
+from typing import TYPE_CHECKING, Any
+
+import yaml
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import patiently
+from holdfast.base.progress import Steps
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clusters.base import ClusterProvider, ImageArchive
+from holdfast.programs.commands import CommandFailed
+from holdfast_lab import kubectl, manifests, ownership, secret_values
+from holdfast_lab.freshness import lack_of, pod_ready
+from holdfast_lab.systems import ALL, SETUPS, SHIPPED, System, named
+
+if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
+    from holdfast.kube import Cluster
+
+# Timeout until a deployed system is Ready.
+READY_WITHIN_S = 180.0
+USUALLY_S = 50.0
+RETURN_S = 15.0  # usually, after all nodes had lost their power
+ASLEEP_S = 15.0  # usually, until the last program has ended in good order
+MISSING = "is missing"
+# Annotations of the namespace: digests of the manifests and images last applied, and the sabotage that it carries.
+STAMP = "holdfast.dev/delivered"
+IMAGES = "holdfast.dev/images"
+MARK = "holdfast.dev/sabotage"
+# Annotation of a workload outside the system that a sabotage has scaled: its former replica count.
+SIZE_BEFORE = "holdfast.dev/size-before"
+# Annotation of a workload scaled to zero: its former replica count. Reverting a sabotage leaves it alone.
+AWAKE_SIZE = "holdfast.dev/awake-size"
+STAMP_DIGITS = 12  # 48 bits tell versions apart
+Object = dict[str, Any]
+
+
+def archives(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> list[ImageArchive]:
+    """The images of systems and of the suite's own pods, built if need be; none where the platform has a registry."""
+    if platform.name == "existing":
+        return []
+    from holdfast_lab.embedded import system_images
+
+    return system_images.with_observer([system.folder for system in systems], steps)
+
+
+def deliver(system: System, platform: ClusterProvider, steps: Steps, broken: str = "") -> None:
+    """Applies a system and waits until it is Ready. Idempotent; scales up a system that is asleep.
+
+    `broken` is the ID of the sabotage whose variant is deployed. A system still marked by an interrupted sabotage is
+    removed first. Does nothing on an existing cluster.
+    """
+    if platform.name == "existing":
+        return
+    _Delivery(system, platform, broken).run(steps)
+
+
+def deliver_all(wanted: Collection[System], platform: ClusterProvider, steps: Steps) -> None:
+    """Deliver systems and set-ups one after the other. Set-ups that are not among them sleep from now on."""
+    put_to_sleep([one for one in named(ALL, SETUPS) if one not in wanted], platform, steps)
+    with ThreadPoolExecutor() as threads:  # mostly all is well, and each look waits for kubectl several times
+        looks = [(one.system, threads.submit(one.is_well)) for one in _of_ours(wanted, platform)]
+    for system, well in looks:
+        if well.result():
+            steps.say(f" ok {system.name} runs")
+        else:
+            deliver(system, platform, steps)
+
+
+def put_to_sleep(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> None:
+    """Scales systems to zero, keeping their data and remembering their replica counts.
+
+    An HPA is inactive at zero replicas. Skips systems that are not deployed; does nothing on an existing cluster.
+    """
+    tired = [(one, awake) for one in _of_ours(systems, platform) if (awake := one.awake_workloads())]
+    if not tired:
+        return
+    with steps.step(f"putting {', '.join(one.system.name for one, _ in tired)} to sleep", usually_s=ASLEEP_S):
+        for one, awake in tired:
+            for item in awake:
+                one.resize(item, 0, awake=item["spec"]["replicas"])
+        for one, awake in tired:
+            one.wait_until_empty(awake)
+
+
+def wake(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> None:
+    """Restores the replica counts of sleeping systems, and waits until they are Ready."""
+    woken = [one for one in _of_ours(systems, platform) if one.restore_awake_sizes()]
+    for one in woken:
+        with steps.step(f"waking {one.system.name}", usually_s=RETURN_S):
+            one.wait()
+
+
+def is_asleep(cluster: Cluster, namespace: str) -> bool:
+    """Whether a workload in the namespace was scaled to zero by `put_to_sleep`."""
+    bodies = [body for kind in ("deployments", "statefulsets") for body in cluster.list(kind, namespace)]
+    return any(AWAKE_SIZE in (body["metadata"].get("annotations") or {}) for body in bodies)
+
+
+@contextmanager
+def only_awake(system: System, platform: ClusterProvider, steps: Steps) -> Iterator[None]:
+    """Let every other system sleep while the block runs; afterwards all reference systems are awake, but no set-up."""
+    references, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
+    try:
+        put_to_sleep([one for one in (*references, *setups) if one != system], platform, steps)
+        yield
+    finally:
+        put_to_sleep(setups, platform, steps)
+        wake(references, platform, steps)
+
+
+def _of_ours(systems: Iterable[System], platform: ClusterProvider) -> list[_Delivery]:
+    return [] if platform.name == "existing" else [_Delivery(system, platform) for system in systems]
+
+
+def mark(system: System, platform: ClusterProvider, sabotage: str) -> None:
+    """Annotates the system's namespace with a sabotage, before it is applied."""
+    _Delivery(system, platform).annotate(MARK, sabotage)
+
+
+def unmark(system: System, platform: ClusterProvider) -> None:
+    """Removes that annotation, after the sabotage is reverted."""
+    _Delivery(system, platform).annotate(MARK, None)
+
+
+def remove(system: System, platform: ClusterProvider) -> None:
+    """Remove a system with everything in its namespace; a variant that lives in another one, too."""
+    _Delivery(system, platform).remove()
+
+
+def restore_sizes(platform: ClusterProvider) -> None:
+    """Restores the replica counts of workloads outside the system that a sabotage has scaled."""
+    listed = json.loads(kubectl.run(platform, ["get", "deployments", "-A", "-o", "json"]))["items"]
+    for item in listed:
+        before = item["metadata"].get("annotations", {}).get(SIZE_BEFORE)
+        if before is not None:
+            place = ["--namespace", item["metadata"]["namespace"]]
+            workload = f"deployment/{item['metadata']['name']}"
+            kubectl.run(platform, [*place, "scale", workload, f"--replicas={before}"])
+            kubectl.run(platform, [*place, "annotate", workload, f"{SIZE_BEFORE}-"])
+            kubectl.run(platform, [*place, "rollout", "status", workload, "--timeout=60s"], within=65)
+
+
+@dataclass(frozen=True)
+class _Delivery:
+    system: System
+    platform: ClusterProvider
+    broken: str = ""
+
+    def _kubectl(self, *arguments: str, stdin: str | None = None) -> str:
+        try:
+            return kubectl.run(self.platform, arguments, stdin=stdin, within=READY_WITHIN_S)
+        except CommandFailed as failed:
+            raise Refusal(
+                f"{self.system.name} cannot be changed in the cluster: {failed}.",
+                "Look at `holdfast status`, then run the same command again.",
+                ExitCode.PLATFORM_FAILED,
+            ) from failed
+
+    def _in_namespace(self, *arguments: str, stdin: str | None = None) -> str:
+        return self._kubectl("--namespace", self.system.namespace, *arguments, stdin=stdin)
+
+    def run(self, steps: Steps) -> None:
+        ownership.refuse_foreign_namespace(self._all_namespaces(), self.system)
+        if reason := self._reason_to_start_anew():
+            steps.say(f"{self.system.name} {reason}; delivering it anew")
+            restore_sizes(self.platform)
+            self.remove()
+        woken = self.restore_awake_sizes()  # before anything is looked at: 0 of 0 instances would count as ready
+        if self.as_delivered():
+            if woken or self.comes_back_by_itself():
+                with steps.step(f"waiting until {self.system.name} is back", usually_s=RETURN_S):
+                    self.wait()
+            if not self.not_ready():
+                steps.say(f" ok {self.system.name} runs")
+                return
+        with steps.step(f"delivering {self.system.name}", usually_s=USUALLY_S):
+            self.apply()
+            self.wait()
+
+    def is_well(self) -> bool:
+        """Whether a delivery would have nothing to do. Changes nothing."""
+        present = self._namespace_annotations()
+        if STAMP not in present or self._reason_to_start_anew(present) or self.not_ready(awake=True):
+            return False
+        return bool(present[STAMP] == self._stamp(self.rendered()))
+
+    def _reason_to_start_anew(self, present: Object | None = None) -> str:
+        """Why what is there cannot be reverted by applying the manifests again; empty when it can."""
+        present = present or self._namespace_annotations()
+        if STAMP in present and present.get(IMAGES) != self._images():
+            return "runs images of another build"
+        due = partial(secret_values.certificates_due, self.system.secrets)
+        if STAMP in present and due({}) and due(self._present_secrets()):  # most systems have none
+            return "lacks a certificate that is valid for long enough"
+        if not self.broken and MARK in present:
+            return f"carries the sabotage {present[MARK]}, whose proof was interrupted"
+        return ""
+
+    def _images(self) -> str:
+        """Digest of the images that belong to this checkout; empty where they come from a registry."""
+        from holdfast_lab.embedded import system_images
+
+        return "".join(archive.digest for archive in system_images.archives(self.system.folder, Steps()))
+
+    def remove(self) -> None:
+        if names := sorted(metadata["name"] for metadata in self._namespaces()):
+            ownership.refuse_guests(self.workloads(), self.system)
+            self._kubectl("delete", "namespace", *names, "--ignore-not-found", "--wait=true")
+            if "module" in self.system.delivery:  # only a system with its own operator has cluster-scoped objects
+                left = yaml.safe_dump_all(manifests.outside_of_namespaces(self.rendered()))
+                self._kubectl("delete", "--ignore-not-found", "--wait=true", "-f", "-", stdin=left)
+
+    def annotate(self, name: str, value: str | None) -> None:
+        annotation = f"{name}-" if value is None else f"{name}={value}"  # a minus takes it away
+        self._kubectl("annotate", "--overwrite", "namespace", self.system.namespace, annotation)
+
+    def rendered(self) -> list[Object]:
+        return manifests.rendered(self.system, self._kubectl)
+
+    def as_delivered(self) -> bool:
+        """Whether the last delivery was of these very manifests."""
+        stamp = self._namespace_annotations().get(STAMP)
+        return stamp is not None and stamp == self._stamp(self.rendered())
+
+    @cached_property
+    def powered_since(self) -> dict[str, float]:
+        """Unix time of each node's last power-on, where known."""
+        return {node.name: node.since for node in self.platform.status().nodes if node.since}
+
+    def comes_back_by_itself(self) -> bool:
+        """Whether the system only lacks pods whose nodes were just powered on."""
+        lately = max(self.powered_since.values(), default=0.0) > time.time() - READY_WITHIN_S
+        lacking = self.not_ready()
+        return lately and bool(lacking) and not any(complaint.endswith(MISSING) for complaint in lacking)
+
+    def _namespaces(self) -> list[Object]:
+        """Where the system lives: its own namespace, and that of a variant whose proof was interrupted."""
+        return [found for found in self._all_namespaces() if ownership.is_ours(found, self.system)]
+
+    def _all_namespaces(self) -> list[Object]:
+        return [item["metadata"] for item in json.loads(self._kubectl("get", "namespaces", "-o", "json"))["items"]]
+
+    def _namespace_annotations(self) -> Object:
+        return {key: value for found in self._namespaces() for key, value in found.get("annotations", {}).items()}
+
+    @staticmethod
+    def _stamp(documents: list[Object]) -> str:
+        return hashlib.sha256(json.dumps(documents, sort_keys=True).encode()).hexdigest()[:STAMP_DIGITS]
+
+    def apply(self) -> None:
+        documents = self.rendered()
+        stamp = self._stamp(documents)
+        self._apply([document for document in documents if document["kind"] == "Namespace"])
+        if self.broken:
+            self.annotate(MARK, self.broken)
+        self._make_secrets()
+        for job in self.system.delivery.get("jobs", []):
+            self._in_namespace("delete", "job", self.system.called(job), "--ignore-not-found", "--wait=true")
+        later = manifests.of_kinds_of_its_own(documents)
+        self._apply([document for document in self._with_present_sizes(documents) if document not in later])
+        if later:
+            self._kubectl("wait", "--for=condition=Established", "customresourcedefinitions", "--all")
+            self._apply(later)
+        self.annotate(IMAGES, self._images())
+        self.annotate(STAMP, stamp)
+
+    def _apply(self, documents: list[Object]) -> None:
+        self._kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=yaml.safe_dump_all(documents))
+
+    def _with_present_sizes(self, documents: list[Object]) -> list[Object]:
+        """Keeps the current replica count of workloads under an HPA.
+
+        The count is repeated, not omitted: server-side apply resets an omitted field that it owns to 1.
+        """
+        present = json.loads(self._in_namespace("get", "deployments", "-o", "json"))["items"]
+        sizes = {item["metadata"]["name"]: item["spec"]["replicas"] for item in present}
+        steered = {d["spec"]["scaleTargetRef"]["name"] for d in documents if d["kind"] == "HorizontalPodAutoscaler"}
+        for document in documents:
+            name = document["metadata"]["name"]
+            if document["kind"] == "Deployment" and name in steered & set(sizes):
+                document["spec"]["replicas"] = sizes[name]
+        return documents
+
+    def _present_secrets(self) -> secret_values.Values:
+        items = json.loads(self._in_namespace("get", "secrets", "-o", "json"))["items"]
+        return {
+            item["metadata"]["name"]: {
+                key: base64.b64decode(value).decode(errors="replace") for key, value in item.get("data", {}).items()
+            }
+            for item in items
+        }
+
+    def _make_secrets(self) -> None:
+        present = self._present_secrets()
+        for name, values in secret_values.missing(self.system.secrets, present, self.system.namespace).items():
+            body = {
+                "apiVersion": "v1",
+                "kind": "Secret",
+                "metadata": {"name": name, "labels": {"app.kubernetes.io/part-of": self.system.name}},
+                "stringData": values,
+            }
+            verb = ["patch", "secret", name, "--patch-file", "/dev/stdin"] if name in present else ["create", "-f", "-"]
+            self._in_namespace(*verb, stdin=json.dumps(body))
+
+    def workloads(self) -> list[Object]:
+        listed: list[Object] = json.loads(self._in_namespace("get", "deployments,statefulsets", "-o", "json"))["items"]
+        return listed
+
+    def awake_workloads(self) -> list[Object]:
+        ours = [item for item in self.workloads() if ownership.is_ours(item["metadata"], self.system)]
+        return [item for item in ours if AWAKE_SIZE not in item["metadata"].get("annotations", {})]
+
+    def resize(self, item: Object, size: int, awake: int | None) -> None:
+        """Sets the replica count and the AWAKE_SIZE annotation in one patch."""
+        annotation = {AWAKE_SIZE: None if awake is None else str(awake)}  # None takes it away
+        patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"replicas": size}})
+        self._in_namespace("patch", item["kind"].lower(), item["metadata"]["name"], "--type=merge", f"--patch={patch}")
+
+    def restore_awake_sizes(self) -> bool:
+        """Restores the replica counts of sleeping workloads; returns whether there were any."""
+        sizes = [(item, item["metadata"].get("annotations", {}).get(AWAKE_SIZE)) for item in self.workloads()]
+        asleep = [(item, int(size)) for item, size in sizes if size is not None]
+        for item, size in asleep:
+            self.resize(item, size, awake=None)
+        return bool(asleep)
+
+    def wait_until_empty(self, workloads: list[Object]) -> None:
+        """Until no pod of these workloads is left; those that have ended take no room.
+
+        What an operator has made is ended when the operator itself is gone: it would make others.
+        """
+        made = [name for kind, name in self._parts if kind == "Pod"]
+        living = "--field-selector=status.phase!=Succeeded,status.phase!=Failed"
+        pods = json.loads(self._in_namespace("get", "pods", living, "-o", "json"))["items"]
+        if names := ownership.pods_of(workloads, pods):
+            self._in_namespace("wait", "--for=delete", "pods", *names, f"--timeout={patiently(READY_WITHIN_S):.0f}s")
+        if made:
+            self._in_namespace("delete", "pods", "--ignore-not-found", *made)
+
+    def wait(self) -> None:
+        within = patiently(READY_WITHIN_S)
+        deadline = time.monotonic() + within
+        while missing := self.not_ready():
+            if time.monotonic() > deadline:
+                raise Refusal(
+                    f"{self.system.name} was not ready within {within:.0f} s: {', '.join(missing[:6])}.",
+                    f"Look at `holdfast kubectl -n {self.system.namespace} get pods,events`.",
+                    ExitCode.PLATFORM_FAILED,
+                )
+            SYSTEM_CLOCK.sleep(1.0)  # poll interval
+
+    def not_ready(self, *, awake: bool = False) -> list[str]:
+        """The workloads that are not Ready at their current revision, with their counts.
+
+        A pod that has not started since its node's power-on does not count, whatever its status says. With `awake`,
+        neither does a workload scaled to zero.
+        """
+        listed = json.loads(self._in_namespace("get", "deployments,statefulsets,jobs,pods", "-o", "json"))["items"]
+        found = {(item["kind"], item["metadata"]["name"]): item for item in listed}
+        asleep = [name for (_, name), item in found.items() if AWAKE_SIZE in item["metadata"].get("annotations", {})]
+        lacking = [f"{name} is asleep" for name in asleep if awake]
+        for kind, name in self._parts:
+            item = found.get((kind, name))
+            if item is None:
+                lacking.append(f"{name} {MISSING}")
+            elif complaint := lack_of(item):
+                lacking.append(f"{name} {complaint}")
+        return lacking + self._not_back([item for item in listed if item["kind"] == "Pod"])
+
+    @property
+    def _parts(self) -> list[list[str]]:
+        """Kind and name of each part that is waited for."""
+        return [self.system.called(part).split("/") for part in self.system.parts]
+
+    def _not_back(self, pods: list[Object]) -> list[str]:
+        parts = tuple(name if kind == "Pod" else f"{name}-" for kind, name in self._parts)
+        lacking = []
+        for pod in [pod for pod in pods if pod["metadata"]["name"].startswith(parts)]:
+            since = self.powered_since.get(pod["spec"].get("nodeName", ""), 0.0)
+            over = pod["metadata"].get("deletionTimestamp") or pod["status"].get("phase") == "Failed"
+            if since and not over and not pod_ready(pod, since):
+                lacking.append(f"{pod['metadata']['name']} is not back since its node was powered on")
+        return lacking

@@ -1,0 +1,82 @@
+"""The prebuilt route: Kubernetes, CoreDNS and Traefik from conda-forge, etcd from Debian. Nothing is compiled."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, ClassVar
+
+import yaml
+
+from holdfast.base.progress import Steps
+from holdfast.programs import conda
+from holdfast.programs.cache import digest
+from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
+from holdfast_lab.embedded.layout import API_PORT, CONTROL_PLANE, HERE, Folders
+
+# Kubernetes up to the minor version of the compiled route, which is known to run on Debian 12's containerd. Traefik
+# from 3.7 on has the retry option that manifests/traefik.yaml sets.
+SPECS = ("kubernetes-server>=1.34,<1.37", "kubernetes-client>=1.34,<1.37", "coredns>=1.8.4,<2", "traefik>=3.7,<4")
+ETCD_PACKAGE = "etcd-server"
+_ETCD = f"""FROM {BASE_IMAGE}:1
+RUN cd /tmp && apt-get update && apt-get download {ETCD_PACKAGE} \\
+ && dpkg-deb --fsys-tarfile {ETCD_PACKAGE}_*.deb | tar -x -C / ./usr/bin/etcd \\
+ && rm -rf /tmp/* /var/lib/apt/lists/* /var/cache/* /var/log/*
+"""
+
+
+@dataclass(frozen=True)
+class Prebuilt:
+    """The Route that downloads binaries."""
+
+    folders: Folders
+    name: ClassVar[str] = "prebuilt"
+    etcd: ClassVar[str] = "3.4.0"  # Debian 12 has a 3.4; kubeadm chooses its flags by this tag
+    ingress: ClassVar[tuple[str, ...]] = ("daemonset/traefik",)
+
+    @property
+    def _environment(self) -> conda.Environment:
+        return conda.Environment("kubernetes", SPECS, self.folders.cache)
+
+    @property
+    def bin(self) -> Path:
+        return self._environment.bin
+
+    @property
+    def kubernetes(self) -> str:
+        return f"v{self._environment.version('kubernetes-server')}"
+
+    def key(self) -> str:
+        return digest([*self._environment.builds(), Path(__file__)])
+
+    def is_there(self) -> bool:
+        return self._environment.is_there()
+
+    def download(self, steps: Steps) -> None:
+        self._environment.install(steps)
+
+    def build(self, steps: Steps) -> None:
+        """There is nothing to compile."""
+
+    def recipes(self, steps: Steps) -> list[Recipe]:  # noqa: ARG002 - nothing is left to fetch
+        # On Debian, not from scratch: conda-forge's builds need glibc's loader.
+        def image(names: list[str], *programs: str, more: str = "") -> Recipe:
+            text = f"FROM {BASE_IMAGE}:1\nCOPY {' '.join(programs)} /usr/local/bin/\n{more}"
+            return Recipe([f"{PREFIX}/{name}" for name in names], text, {one: self.bin / one for one in programs})
+
+        return [
+            image([f"{name}:{self.kubernetes}" for name in CONTROL_PLANE], *CONTROL_PLANE),
+            Recipe([f"{PREFIX}/etcd:{self.etcd}", f"{PREFIX}/etcd:1"], _ETCD),
+            image(["coredns:1"], "coredns", more='ENTRYPOINT ["coredns"]\n'),
+            image(["traefik:1"], "traefik", more='ENTRYPOINT ["traefik"]\n'),
+        ]
+
+    def entrance(self, control_plane: str) -> list[dict[str, Any]]:
+        objects = list(yaml.safe_load_all((HERE / "manifests" / "traefik.yaml").read_text()))
+        if control_plane:  # after a power cut its Service is reachable later than its address
+            (pods,) = (one for one in objects if one["kind"] == "DaemonSet")
+            pods["spec"]["template"]["spec"]["containers"][0]["env"] += [
+                {"name": "KUBERNETES_SERVICE_HOST", "value": control_plane},
+                {"name": "KUBERNETES_SERVICE_PORT", "value": str(API_PORT)},
+            ]
+        return objects

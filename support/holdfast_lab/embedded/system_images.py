@@ -1,0 +1,106 @@
+"""Images of reference systems and of the suite's own pods.
+
+Those of one system are one archive, in which they share their layers. What systems have in common and the observer are
+archives of their own, so that nodes import them once.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from holdfast.base.paths import examples_dir, package_dir
+from holdfast.base.progress import Steps
+from holdfast.clusters.base import ImageArchive
+from holdfast.programs import conda
+from holdfast.programs.cache import digest
+from holdfast_lab.embedded import images, programs
+from holdfast_lab.embedded.layout import HERE, Folders
+
+COMMON = examples_dir() / "common"
+OBSERVER = package_dir() / "observer"
+USUALLY_S = 30.0  # for one image
+PROGRAMS = {one.name: one for one in (programs.JAEGER, *programs.OPERATORS, programs.DAPRD)}  # for images.yaml
+_AT_ONCE = 3  # archives: a build waits for the package server and the disk about as long as it computes
+
+
+def recipe(folder: Path, entry: dict[str, Any]) -> images.Recipe:
+    """An entry of images.yaml in a folder; the entry's paths are below it."""
+    requirements, program = entry.get("requirements"), entry.get("program")
+    containerfile = (folder / entry["containerfile"]).read_text()
+    return images.Recipe(
+        names=entry["names"],
+        containerfile=containerfile,
+        files={inside: folder / source for inside, source in entry.get("files", {}).items()},
+        requirements=folder / requirements if requirements else None,
+        program=PROGRAMS[program] if program else None,
+        base=_base(containerfile),
+    )
+
+
+def _base(containerfile: str) -> images.Recipe | None:
+    """The common image that a Containerfile begins with, if it is one."""
+    first = re.findall(r"^FROM (\S+)", containerfile, re.MULTILINE)[0]
+    return next((recipe(COMMON, entry) for entry in entries(COMMON).values() if first in entry["names"]), None)
+
+
+def entries(folder: Path) -> Any:
+    """What images.yaml of a folder lists."""
+    return yaml.safe_load((folder / "images.yaml").read_text())
+
+
+def _archive(name: str, recipes: Sequence[images.Recipe], steps: Steps) -> ImageArchive:
+    names = [name for one in recipes for name in one.names]  # one more, and it must reach the nodes
+    key = digest([*(one.key() for one in recipes), *names, HERE / "images.py"])
+    return images.archive(name, lambda: recipes, key, Folders.of_user(), steps, usually_s=USUALLY_S * len(recipes))
+
+
+def _builders(folder: Path, steps: Steps) -> dict[str, Callable[[], ImageArchive]]:
+    """What builds each archive of a system, by its name; none for a common image whose optional program is absent."""
+    own = [entry for entry in entries(folder) if "common" not in entry]
+    shared = {name: recipe(COMMON, entries(COMMON)[name]) for one in entries(folder) for name in one.get("common", [])}
+    recipes = {f"common-{name}": [one] for name, one in shared.items() if _can_be_built(one)}
+    found: dict[str, Callable[[], ImageArchive]]
+    found = {name: partial(_archive, name, some, steps) for name, some in recipes.items()}
+    name = folder.name.replace("_", "-")
+    return found | ({name: lambda: _archive(name, [_fetched(folder, one, steps) for one in own], steps)} if own else {})
+
+
+def _fetched(folder: Path, entry: dict[str, Any], steps: Steps) -> images.Recipe:
+    """With the packages that `conda` lists, in the folder `conda` of its build context."""
+    made = recipe(folder, entry)
+    if "conda" not in entry:
+        return made
+    environment = conda.Environment(folder.name, entry["conda"], Folders.of_user().cache)
+    environment.install(steps)
+    return replace(made, files={**made.files, "conda": environment.prefix})
+
+
+def _can_be_built(one: images.Recipe) -> bool:
+    return one.program is None or programs.path_of(one.program, Folders.of_user()).exists()
+
+
+def archives(folder: Path, steps: Steps) -> list[ImageArchive]:
+    """Build the images that images.yaml of a system lists, unless archives of the same content are there."""
+    return [build() for build in _builders(folder, steps).values()]
+
+
+def with_observer(folders: Sequence[Path], steps: Steps) -> list[ImageArchive]:
+    """The archives of the suite's own pods and of these systems, each once; missing ones are built side by side."""
+    builders: dict[str, Callable[[], ImageArchive]] = {"observer": partial(observer, steps)}
+    for folder in folders:
+        builders |= _builders(folder, steps)
+    with ThreadPoolExecutor(max_workers=_AT_ONCE) as pool:
+        return list(pool.map(lambda build: build(), builders.values()))
+
+
+def observer(steps: Steps) -> ImageArchive:
+    """Build the image of the suite's own pods, unless an archive of the same content is there."""
+    return _archive("observer", [recipe(OBSERVER, entry) for entry in entries(OBSERVER)], steps)

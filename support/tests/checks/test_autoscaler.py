@@ -1,0 +1,369 @@
+"""Growth and shrinking: the load's lines, the autoscaler's view, samples, and every matcher with its text."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from holdfast.base.matchers import ComplaintMatcher
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import nodes
+from holdfast.checks.autoscaler import autoscaler, latency, load_peak, samples, sizes
+from holdfast.checks.autoscaler.autoscaler import PodMetrics
+from holdfast.checks.autoscaler.samples import Sample
+from holdfast.checks.autoscaler.scaling import ScalingSettings
+from holdfast.kube import control_plane
+from holdfast.observer.load import LoadPlan, LoadResult, read_lines
+from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
+from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
+from holdfast.scenario.workloads import PartState, Pod
+from holdfast.verdicts.attempts import Attempt
+from support.tests.fakes.shop_profile import SHOP
+
+PLAN = LoadPlan("http://x/", 2, 2, {"Authorization": "Bearer x"})
+AGREED = SHOP.autoscaler
+DOWN = {"type": "Pods", "value": 1, "periodSeconds": 15}
+SETTINGS = ScalingSettings(10, 15, 20, 0, 30, [DOWN], disabled=False)
+
+
+def line(seq: int, status: int = 200, late: float = 0.0) -> str:
+    """As the generator writes it."""
+    planned = 1000 + seq / 2
+    outcome = {"outcome": "ok"} if status == 200 else {"outcome": "fail", "error": f"{status} Service Unavailable"}
+    times = {"planned": planned, "start": planned + late, "end": planned + late + 0.02}
+    return json.dumps({"seq": seq, **times, "status": status, "instance": "django-a", **outcome})
+
+
+def load_of(*lines: str) -> LoadResult:
+    return read_lines("\n".join(lines), PLAN)
+
+
+def test_requests_of_the_load_are_attempts_like_those_of_a_probe() -> None:
+    result = load_of("noise", *map(line, range(4)), line(4)[:-9])
+    assert [one.planned for one in result.attempts] == [1000, 1000.5, 1001, 1001.5]
+    assert [one.instance for one in result.attempts] == ["django-a"] * 4
+    assert str(result.judge()) == "kept: 100.00% of 4 requests were answered"
+
+
+@pytest.mark.parametrize(
+    ("lines", "kind", "reason"),
+    [
+        ([line(0), line(1)], "invalid", "only 2 of 4 planned requests are accounted for"),
+        ([line(seq, late=0.4) for seq in range(4)], "invalid", "the load itself was 400 ms late"),
+        ([line(seq, late=0.4) for seq in range(3)], "invalid", "the load itself was 400 ms late"),
+        ([line(0), line(1), line(2), line(3, 503)], "broken", "only 75.00% of 4 requests were answered"),
+        ([], "invalid", "only 0 of 4 planned requests are accounted for"),
+    ],
+)
+def test_a_load_that_was_not_planned_so_or_not_answered_is_no_evidence(
+    lines: list[str], kind: str, reason: str
+) -> None:
+    verdict = load_of(*lines).judge()
+    assert verdict.kind == kind
+    assert reason in verdict.reason
+
+
+def test_the_plan_does_not_show_its_headers() -> None:
+    assert "Bearer" not in repr(PLAN)
+
+
+@pytest.mark.parametrize(("text", "number"), [("150m", 0.15), ("280Mi", 280 * 2**20), ("2", 2), ("12n", 1.2e-8)])
+def test_quantities(text: str, number: float) -> None:
+    assert autoscaler.quantity(text) == pytest.approx(number)
+
+
+@pytest.mark.parametrize(
+    ("cores", "mebibytes", "slack", "instances"),
+    [(0.05, 500, 1, 3), (0.7, 500, 1, 5), (0.6, 500, 1, 4), (0.61, 500, 0.9, 4), (3, 500, 1, 5), (0.1, 1200, 1, 5)],
+)
+def test_target_and_use_give_a_number_within_the_agreed_sizes(
+    cores: float, mebibytes: float, slack: float, instances: int
+) -> None:
+    use = {"cpu": cores, "memory": mebibytes * 2**20}
+    assert autoscaler.needed(use, 0.05, AGREED, slack) == instances
+
+
+@pytest.mark.parametrize(
+    ("cores", "size", "after"),
+    [(0.4, 3, 3), (0.49, 3, 3), (0.51, 3, 4), (0.61, 3, 5), (0.64, 4, 4), (0.67, 4, 5), (0.9, 5, 5), (0.1, 5, 5)],
+)
+def test_the_autoscaler_must_grow_when_the_use_is_more_than_a_tenth_above_its_target(
+    cores: float, size: int, after: int
+) -> None:
+    use = {"cpu": cores, "memory": 2.0**28}
+    assert autoscaler.must_have(use, 0.05, AGREED, size) == after
+
+
+HPA: dict[str, Any] = {
+    "spec": {
+        "scaleTargetRef": {"kind": "Deployment", "name": "django"},
+        "minReplicas": 3,
+        "maxReplicas": 5,
+        "metrics": [
+            {"type": "Resource", "resource": {"name": "cpu", "target": {"averageUtilization": 300}}},
+            {"type": "Resource", "resource": {"name": "memory", "target": {"averageValue": "280Mi"}}},
+        ],
+    },
+    "status": {
+        "desiredReplicas": 3,
+        "currentMetrics": [
+            {
+                "type": "Resource",
+                "resource": {"name": "cpu", "current": {"averageUtilization": 20, "averageValue": "9m"}},
+            },
+            {"type": "Resource", "resource": {"name": "memory", "current": {"averageValue": "150Mi"}}},
+        ],
+        "conditions": [{"type": "AbleToScale", "status": "True"}, {"type": "ScalingActive", "status": "True"}],
+    },
+}
+FRESH = PodMetrics({"cpu": 0.1}, {"a": 8.0, "b": 9.0})
+VIEW = autoscaler.view_of(HPA, FRESH, ["a", "b"])
+STRICTER = {"type": "Resource", "resource": {"name": "cpu", "target": {"averageUtilization": 30}}}
+EXTERNAL = {"type": "External", "external": {"metric": {"name": "queue"}, "target": {"averageValue": "1"}}}
+
+
+def aiming_also_at(target: dict[str, Any]) -> autoscaler.AutoscalerView:
+    return autoscaler.view_of(
+        {**HPA, "spec": {**HPA["spec"], "metrics": [target, *HPA["spec"]["metrics"]]}}, FRESH, ["a"]
+    )
+
+
+SAMPLE = Sample(10.0, 3, ["a", "b", "c"], ["a", "b", "c"], {"cpu": 0.1, "memory": 2.0**28}, 3)
+GROWN = Sample(40.0, 5, list("abcde"), list("abcde"), {"cpu": 0.8, "memory": 2.0**29}, 5)
+STORY: Any = SimpleNamespace(
+    system=SimpleNamespace(profile=SHOP),
+    settings=SETTINGS,
+    request=0.05,
+    samples=[SAMPLE, *(replace(GROWN, at=40.0 + at) for at in range(60))],
+    during=[SAMPLE, *(replace(GROWN, at=40.0 + at) for at in range(60))],
+    pause=1.0,
+    peak=5,
+    before=frozenset("abc"),
+    result=load_of(*map(line, range(4))),
+    reached=200.0,
+)
+
+
+def story(**changes: Any) -> Any:
+    return SimpleNamespace(**{**vars(STORY), **changes})
+
+
+REST = [replace(SAMPLE, at=200.0 + at) for at in range(30)]
+FALLING = story(samples=[GROWN, replace(GROWN, desired=4), *REST])
+AGAIN = story(samples=[GROWN, replace(GROWN, desired=4), GROWN, *REST])
+BELOW = story(samples=[GROWN, *REST, replace(SAMPLE, at=231.0, desired=2, living=["a", "b"])])
+BUSIER = replace(SAMPLE, use={"cpu": 0.52, "memory": 2.0**28}, need=4)  # as much to do as for four
+GROWTH = load_peak.Growth(STORY, 5, 35.0, [])
+QUOTA = replace(GROWN, ready=list("abcd"), trouble=["quota forbids further pods: exceeded quota"])
+BLIND = replace(SAMPLE, use={}, need=0, trouble=[f"{autoscaler.NO_METRICS} (503)"])
+SILENT = replace(GROWN, silent=["e"])
+POD = Pod("a", "u", "ip", "holdfast-1", True, "r", {}, 0, False, "")
+PART = PartState("application", "django", True, 2, 2, True, "r", [POD, replace(POD, name="b")], None)
+MOVED = nodes.Rescheduling([PART], "holdfast-3", [], ["redis-2"])
+AWAY = replace(PART, pods=[POD, replace(POD, name="b", node="holdfast-3")])
+
+
+class Case:
+    """A matcher, something it accepts, and things it refuses, each with words of the mismatch."""
+
+    def __init__(self, matcher: ComplaintMatcher[Any], good: Any, *bad: tuple[Any, str]) -> None:
+        self.matcher, self.good, self.bad = matcher, good, bad
+
+
+CASES: dict[str, Callable[[], Case]] = {
+    "sees fresh figures": lambda: Case(
+        autoscaler.sees_fresh_metrics(60),
+        VIEW,
+        (autoscaler.AutoscalerView(exists=False), "there is no HPA"),
+        (replace(VIEW, figures=PodMetrics(error="503")), "autoscaler has no metrics: metrics API not available (503)"),
+        (replace(VIEW, sees={"cpu": "20 %"}), "sees no memory use"),
+        (replace(VIEW, conditions={"ScalingActive": "FailedGet: x"}), "not ScalingActive: FailedGet: x"),
+        (replace(VIEW, figures=PodMetrics({}, {"a": 8.0, "b": 75.0})), "the metrics of b are 75 s old"),
+        (replace(VIEW, instances=["a", "b", "c"]), "there are no metrics of c"),
+        (replace(VIEW, instances=[]), "no pod is ready"),
+    ),
+    "holds what was agreed": lambda: Case(
+        autoscaler.matches_profile(AGREED, "Deployment django"),
+        VIEW,
+        (replace(VIEW, minimum=2), "minReplicas is 2 instead of 3"),
+        (replace(VIEW, maximum=50), "maxReplicas is 50 instead of 5"),
+        (replace(VIEW, steers="Deployment nginx"), "scaleTargetRef is Deployment nginx"),
+        (replace(VIEW, targets={"cpu": "30 %", "memory": "280Mi"}), "target of CPU is 30 % instead of 300 %"),
+        (replace(VIEW, targets={"cpu": "300 %"}), "target of memory is not set instead of 280Mi"),
+        (aiming_also_at(STRICTER), "a further target of CPU was not agreed"),
+        (aiming_also_at(EXTERNAL), "a further target of External was not agreed"),
+        (autoscaler.AutoscalerView(exists=False), "there is no HPA"),
+    ),
+    "size corrected": lambda: Case(
+        sizes.is_within(AGREED),
+        SAMPLE,
+        (replace(SAMPLE, desired=2), "2 replicas are desired, 3 to 5 are agreed"),
+        (replace(SAMPLE, desired=6), "6 replicas are desired"),
+        (replace(SAMPLE, ready=["a"]), "1 of 3 replicas are ready"),
+        (replace(SAMPLE, living=[*"abcdef"]), "3 of 6 replicas are ready, 3 are desired"),
+    ),
+    "smallest size": lambda: Case(
+        load_peak.is_of_size(3),
+        SAMPLE,
+        (GROWN, "the extra replicas were not removed: 5 are desired"),
+        (replace(GROWN, trouble=[autoscaler.NO_METRICS]), autoscaler.NO_METRICS),
+        (replace(SAMPLE, living=["a", "b"], ready=["a", "b"]), "2 alive"),
+        (replace(SAMPLE, desired=2), "only 2 replicas are desired, the agreed minimum is 3"),
+    ),
+    "has grown": lambda: Case(
+        load_peak.has_grown_within(120),
+        GROWTH,
+        (replace(GROWTH, story=story(peak=4)), "4 replicas were desired, usage and target require 5: 800m"),
+        (replace(GROWTH, grown_after=None, story=story(during=[SAMPLE, QUOTA])), "quota forbids further pods"),
+        (replace(GROWTH, grown_after=None, story=story(during=[SAMPLE, QUOTA])), "only 4 of 5 replicas became ready"),
+        (replace(GROWTH, story=story(peak=3, settings=replace(SETTINGS, exists=False))), "there is no HPA"),
+        (replace(GROWTH, due=0, story=story(during=[BLIND], peak=3)), "metrics API not available"),
+        (replace(GROWTH, grown_after=130.0), "130 s passed"),
+        (replace(GROWTH, idle=["e"]), "the new pod e was ready and served no request"),
+        (replace(GROWTH, story=story(peak=7)), "there were 7 replicas, the agreed maximum is 5"),
+        (
+            replace(
+                GROWTH,
+                story=story(result=load_of(*(line(seq, 503) for seq in range(4))), during=[SILENT]),
+            ),
+            "pods receive requests although they do not answer: e",
+        ),
+    ),
+    "stays small": lambda: Case(
+        load_peak.stays_small(),
+        load_peak.Shrinking(FALLING),
+        (load_peak.Shrinking(AGAIN), "the replicas rose again from 4 to 5 after a scale-down"),
+        (load_peak.Shrinking(BELOW), "there were only 2 replicas, the agreed minimum is 3"),
+        (load_peak.Shrinking(BELOW), "minReplicas did not hold: 2 replicas"),
+    ),
+    "parts elsewhere": lambda: Case(
+        nodes.are_elsewhere(),
+        MOVED,
+        (replace(MOVED, states=[AWAY]), "application django has 1 of 2 replicas on other nodes"),
+        (replace(MOVED, states=[AWAY], staying=["b tolerates"]), "stay assigned to the lost node: b tolerates"),
+        (replace(MOVED, states=[]), "no part was found"),
+    ),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_a_matcher_accepts_what_is_promised(name: str) -> None:
+    case = CASES[name]()
+    assert case.matcher.matches(case.good), mismatch(case.matcher, case.good)
+
+
+@pytest.mark.parametrize(
+    ("name", "number"), [(name, number) for name in CASES for number in range(len(CASES[name]().bad))]
+)
+def test_a_matcher_refuses_what_is_broken_and_says_why(name: str, number: int) -> None:
+    case = CASES[name]()
+    bad, text = case.bad[number]
+    assert not case.matcher.matches(bad)
+    assert text in mismatch(case.matcher, bad)
+
+
+UNKNOWN: dict[str, tuple[Callable[[], ComplaintMatcher[Any]], Any]] = {
+    "a load without end": (
+        lambda: load_peak.has_grown_within(120),
+        replace(GROWTH, story=story(result=replace(STORY.result, planned=5))),
+    ),
+    "no load": (lambda: load_peak.has_grown_within(120), replace(GROWTH, story=story(result=None))),
+    "too little load": (lambda: load_peak.has_grown_within(120), replace(GROWTH, due=3)),
+    "nobody looked": (lambda: load_peak.has_grown_within(120), replace(GROWTH, story=story(pause=16.0))),
+    "nobody looked while it shrank": (
+        load_peak.stays_small,
+        load_peak.Shrinking(story(samples=FALLING.samples, pause=16.0)),
+    ),
+    "never small again": (load_peak.stays_small, load_peak.Shrinking(story(reached=None))),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("name", UNKNOWN)
+def test_without_evidence_nothing_is_said(name: str) -> None:
+    matcher, value = UNKNOWN[name]
+    with pytest.raises(Unknown):
+        matcher().matches(value)
+
+
+def test_what_stood_in_the_way_is_told_once() -> None:
+    assert samples.troubles([QUOTA, QUOTA, SILENT]) == [
+        "quota forbids further pods: exceeded quota",
+        "pods receive requests although they do not answer: e",
+    ]
+    assert samples.longest_pause([SAMPLE]) == float("inf")
+    assert samples.longest_pause([SAMPLE, GROWN]) == 30.0
+
+
+def test_bars_follow_the_live_settings() -> None:
+    assert SETTINGS.growth().seconds == 60
+    assert SETTINGS.shrinking(5, 3).seconds == 30 + 15 + 10 + 15 + 30
+    half = replace(SETTINGS, down=[{"type": "Percent", "value": 50, "periodSeconds": 60}])
+    assert half.steps(10, 3) == 2  # 10, 5, 3: whole instances only
+    assert replace(SETTINGS, disabled=True).blame()
+
+
+@pytest.mark.parametrize(("text", "seconds"), [("16s", 16), ("1m30s", 90), ("500ms", 0.5)])
+def test_spans_of_the_control_plane(text: str, seconds: float) -> None:
+    assert control_plane.span(text) == seconds
+
+
+def test_settings_of_the_control_plane_are_read_and_otherwise_as_in_stock() -> None:
+    words = ["kube-controller-manager", "--node-monitor-grace-period=16s"]
+    pods = [{"spec": {"containers": [{"command": words}]}}]
+
+    class Seen:
+        def list(self, kind: str, namespace: str, labels: str) -> Sequence[Any]:
+            return pods if "controller" in labels else []
+
+    cluster = cast(Any, Seen())
+    assert control_plane.not_ready_after(cluster) == 16
+    assert control_plane.evicted_after(cluster) == 300
+    assert control_plane.metrics_resolution(cluster, 15) == 15
+
+
+def attempt(at: float, *, good: bool = True, by: str = "", late: float = 0.0) -> Attempt:
+    begun, error = at + late, "" if good else "503"
+    return Attempt("looks", int(at * 10), at, begun, begun + 0.1, "ok" if good else "fail", error, instance=by)
+
+
+def test_answers_are_timed_from_their_planned_start_and_failures_name_instances() -> None:
+    seen = latency.latency_of(
+        [
+            attempt(9, late=3.0),
+            attempt(20, good=False),
+            attempt(39, good=False, by="django-z"),
+            attempt(41, good=False),
+        ],
+        [SAMPLE, replace(GROWN, at=40), replace(SILENT, at=42, absent=["e"])],
+        5.0,
+        lambda moment: moment,
+    )
+    assert seen.p95 == pytest.approx(3.1)
+    assert [one.suspects for one in seen.failures] == ["coming or going: d, e", "django-z", "silent: e"]
+    assert seen.failures[0].at == 15.0
+    assert seen.absent == ["e"]
+
+
+def test_the_chart_shows_demand_sizes_and_answers() -> None:
+    points = [ChartPoint(at / 2, OK if at % 9 else FAIL, 0.02) for at in range(-10, 100)]
+    chart = GrowthChart(
+        "A rush <of> customers", [ChartSeries("customers", points), ChartSeries("the rush", points[20:80])],
+        [SizePoint(0, 3, 3), SizePoint(20, 5, 4, 5), SizePoint(40, 3, 3, 3)], 3, 5, 30, 2, {40: "smallest size again"},
+    )  # fmt: skip
+    svg = growth_chart(chart)
+    for text in ("A rush &lt;of&gt; customers", "desired", "serving", "not answered", "smallest size again"):
+        assert text in svg
+    assert "#3b6fd4" not in svg.partition("</style>")[2]  # every ink has its dark counterpart
+    assert len(svg) < 200_000  # bytes: kept with every scenario
+
+
+@pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])
+def test_an_autoscaler_that_may_not_scale_is_not_as_agreed(way: str) -> None:
+    body = {**HPA, "spec": {**HPA["spec"], "behavior": {way: {"selectPolicy": "Disabled"}}}}
+    told = autoscaler.matches_profile(AGREED, "Deployment django").complaints(autoscaler.view_of(body, FRESH, []))
+    assert told == [f"{way} is switched off (selectPolicy: Disabled)"]

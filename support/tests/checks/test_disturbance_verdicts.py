@@ -1,0 +1,146 @@
+"""When a drain, a cut-off primary and a silent store are green, red, or tell nothing."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import Unknown
+from holdfast.checks import maintenance, silence
+from holdfast.checks.silence import Silent
+from holdfast.checks.web.visitors import Visitors
+from holdfast.kube import ApiError
+from holdfast.scenario.traffic import DIRECT, MINORITY
+from holdfast.stores import isolation
+from holdfast_examples.jewelry_shop.binding.customers import SALES
+from support.tests.controls.customers import IN_EFFECT, attempts, failover
+from support.tests.controls.table_disturbances import BESIDE, cut_off, drain, waited
+from support.tests.controls.world import ControlWorld
+from support.tests.fakes.jobs_fake import BUDGET
+
+OWN = ("shop", "site-0")
+TWO_BUDGETS = ApiError(500, "", "This pod has more than one PodDisruptionBudget")
+
+
+def with_(*things: Any) -> Any:
+    world = ControlWorld()
+    for thing in things:
+        world._keep(thing)
+    return world
+
+
+@pytest.mark.parametrize(
+    ("error", "verdict", "told"),
+    [
+        (BUDGET, AssertionError, "a PodDisruptionBudget blocks maintenance: site-0 .*The budget site needs 2 pods"),
+        (TWO_BUDGETS, AssertionError, "blocks maintenance: .*more than one"),
+        (None, AssertionError, "site-0 is still terminating"),
+        (ApiError(429, "TooManyRequests", "try again later"), Unknown, "the eviction of site-0 fails"),
+        (ApiError(403, "Forbidden", "a webhook denies it"), Unknown, "a webhook denies it"),
+    ],
+)
+def test_what_holds_a_drain_up(error: ApiError | None, verdict: type[Exception], told: str) -> None:
+    with pytest.raises(verdict, match=told):
+        maintenance.demand_empty(with_(drain({OWN: error})), 300)
+
+
+def test_a_drain_is_judged_by_when_it_was_done_not_by_when_that_is_asked() -> None:
+    maintenance.demand_empty(with_(drain({}, ago=400, took=59)), 60)
+    with pytest.raises(AssertionError, match="was empty after 61 s"):
+        maintenance.demand_empty(with_(drain({}, ago=400, took=61)), 60)
+    with pytest.raises(Unknown, match="a drain is given up after"):
+        maintenance.demand_empty(with_(drain({})), 3600)
+
+
+def test_the_budget_of_another_team_is_only_a_caveat(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(maintenance, "attach_caveat", (caveats := list[str]()).append)
+    maintenance.demand_empty(with_(drain({("team", "site-0"): BUDGET, ("team", "leaving"): None})), 300)
+    assert caveats == ["Pods of other teams could not be evicted from two: team/site-0."]
+
+
+def stops(incident: Any, limit: float = 45, beside: Any = BESIDE, noun: str = "database") -> None:
+    isolation.demand_stopped(with_(incident, beside), noun, limit)
+
+
+def test_writes_of_a_cut_off_primary_that_no_ledger_has_are_a_caveat(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(isolation, "attach_caveat", (caveats := list[str]()).append)
+    stops(incident := cut_off(6.0))
+    assert caveats == []
+    monkeypatch.setattr(type(incident.traffic), "writers", ())
+    stops(incident)
+    assert "more writes, the last after 6." in caveats[0]
+
+
+def test_a_cut_off_primary_is_kept_by_the_upper_bound_and_broken_by_the_lower() -> None:
+    """The cut came at some moment within half a second."""
+    stops(cut_off(44.4))
+    with pytest.raises(Unknown, match="too close to the limit"):
+        stops(cut_off(44.8))
+    with pytest.raises(AssertionError, match="no synchronous replica; the cut-off leader goes on confirming"):
+        stops(cut_off(45.3))
+
+
+def test_writes_that_are_confirmed_after_the_cut_has_healed_do_not_count() -> None:
+    stops(failover(attempts(DIRECT), beside=attempts(MINORITY, 60.0, IN_EFFECT)))
+    early = failover(attempts(DIRECT), beside=attempts(MINORITY, 52.0, IN_EFFECT))
+    early.cut_short = IN_EFFECT + 52.0
+    stops(early)
+
+
+def test_a_cut_that_shows_nothing_is_never_green() -> None:
+    with pytest.raises(Unknown, match="only 0 of 10 writes were tried"):
+        stops(failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT, lasts=40)))
+    with pytest.raises(Unknown, match="the cut must last longer than 61 s"):
+        stops(cut_off(1), 56)
+    with pytest.raises(Unknown, match="the connection leads to db-9"):
+        stops(cut_off(1), beside=replace(BESIDE, leader="db-9"))
+    with pytest.raises(Unknown, match="the fault has hit"):
+        stops(cut_off(1), noun="cache")
+
+
+def answered(incident: Any, noun: str = "database") -> list[str]:
+    """Its caveats."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(silence, "attach_caveat", (caveats := list[str]()).append)
+        silence.demand_answers(with_(incident, Silent(noun)), 10)
+    return caveats
+
+
+def test_an_error_in_time_is_an_answer_and_one_late_request_is_red() -> None:
+    assert answered(waited(9.9)) == []
+    with pytest.raises(
+        AssertionError,
+        match=r"while the database was silent, and the longest wait ended with .*database_unavailable.*; 1 of",
+    ):
+        answered(waited(20, attempts(SALES, 0.1, IN_EFFECT + 59)))
+
+
+@pytest.mark.parametrize("since", [0, 100])
+def test_a_request_from_before_or_after_the_fault_does_not_count(since: float) -> None:
+    answered(waited(20, attempts(SALES, 1, since)))
+
+
+def test_customers_who_could_not_have_seen_it_give_no_verdict() -> None:
+    with pytest.raises(Unknown, match="customers are patiently using the website"):
+        answered(waited(5, patience=5))
+    with pytest.raises(Unknown, match="only 20 of 30 requests"):
+        answered(waited(1, attempts(SALES, lasts=32)))
+
+
+def test_a_request_that_is_still_open_is_not_counted_as_answered() -> None:
+    incident = waited(1, attempts(SALES, 0.1, IN_EFFECT, outcome="open"))
+    incident.traffic.run.journal.end_reason = ""
+    with pytest.raises(AssertionError, match="The requests must end"):
+        answered(incident)
+
+
+def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
+    incident = waited(0, attempts(SALES))
+    assert answered(incident) == ["No request needed the database while it was silent, so no time limit was tried."]
+    incident.traffic = Visitors(incident.traffic.run, "", SALES, incident.traffic.run.journal, patience=20)
+    with pytest.raises(Skipped, match="served without the database: name a `journey`"):
+        answered(incident)
+    assert answered(incident, "name service")

@@ -1,0 +1,354 @@
+"""From the words of a step to the agent's plan: who is hit, which packets are lost, and which place is chosen."""
+
+from __future__ import annotations
+
+from contextlib import nullcontext
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.waiting import Unknown
+from holdfast.checks import budgets, maintenance, places
+from holdfast.faults import drain, intents
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.node_agent.effects import ContainersFrozen, VolumesFilled
+from holdfast.faults.nodes import NodeFault
+from holdfast.faults.processes import ProcessesFrozen
+from holdfast.faults.volumes import VolumeFull
+from holdfast.kube import Json
+from holdfast.scenario import disturbances, lost_nodes, workloads
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.suite import Lazy
+from holdfast.scenario.traffic import MINORITY
+from holdfast.scenario.workloads import Workload
+from holdfast.scenario.world import World
+from holdfast.stores.redis.kind import RedisStore
+from support.tests.checks.web.test_any_website import SPACE, VICTIMS, Home, watch, world_of
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import ready_pod
+from support.tests.fakes.jobs_fake import BUDGET, WithJobs
+from support.tests.profiles.test_settings import written
+from support.tests.stores.test_one_database import over
+
+AGENT = "allow: {node_agent: a test cluster}\n"
+CORDON = "allow: {cordon: a test cluster}\n"
+SITE = """
+promises: [web]
+cluster: {namespace: home}
+workloads:
+  server: {deployment: notes, replicas: 2, port: 8000}
+  front: {deployment: front, replicas: 2, port: 8000}
+web:
+  notes: {url: "http://notes:8000", workloads: [front, server]}
+"""
+# The Deployments are those of Home: two pods each, on the nodes two and three.
+STORE = """
+promises: [redis]
+cluster: {namespace: home}
+workloads:
+  server: {deployment: notes, replicas: 2, port: 8000}
+redis:
+  cache: {deployment: other, replicas: 2, sentinel: {deployment: front, replicas: 2}}
+"""
+PODS = {f"{name}-{n}": f"10.0.{net}.{n}" for net, name in enumerate(("notes", "front", "other")) for n in range(2)}
+SERVICES = {"notes": "10.96.0.1", "front": "10.96.0.2", "other": "10.96.0.3"}
+OBSERVERS = {"observer-two": "10.0.9.2", "observer-three": "10.0.9.3"}
+EVERYBODY = {**PODS, **SERVICES, **OBSERVERS, "operator": "10.0.7.7"}
+
+
+class Cloud(WithJobs, Home):
+    """Home in two zones, with readiness probes, addresses of Services and observers."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        for name in PODS:
+            probed = {"name": "server", "readinessProbe": {"httpGet": {"port": 8000}}}
+            self.pod(name)["spec"]["containers"] = [probed]
+        for name, address in SERVICES.items():
+            self.objects["services", SPACE, name]["spec"]["clusterIP"] = address
+        for name, address in OBSERVERS.items():
+            pod = ready_pod(name) | {"spec": {"nodeName": name.removeprefix("observer-")}}
+            pod["metadata"]["labels"], pod["status"]["podIP"] = {"holdfast.dev/role": "observer"}, address
+            self.put("pods", pod, "holdfast")
+        for node, zone in {"one": "a", "two": "a", "three": "b"}.items():
+            self.objects["nodes", None, node]["metadata"]["labels"][places.ZONE] = zone
+            self.objects["nodes", None, node]["spec"] = {}
+
+    def pod(self, name: str) -> Json:
+        return self.objects["pods", SPACE, name]
+
+    def move(self, node: str, *pods: str) -> None:
+        for name in pods:
+            self.pod(name)["spec"]["nodeName"] = node
+
+
+@pytest.fixture
+def cloud() -> Cloud:
+    return Cloud()
+
+
+@pytest.fixture
+def scenario(tmp_path: Path, cloud: Cloud) -> Any:
+    """Makes the world of a profile, on a platform that cannot make nodes fail."""
+
+    def make(text: str = SITE + AGENT) -> World:
+        world = world_of(tmp_path, cloud, text)
+        world.suite.platform = fake(node_faults=None)
+        return world
+
+    return make
+
+
+@pytest.fixture
+def store(tmp_path: Path, cloud: Cloud) -> Any:
+    return over(cloud, None, written(tmp_path, STORE + AGENT)).the(RedisStore, "cache")
+
+
+def share_lost(rules: list[Json], way: str, address: str, own: int = 40000, other: int = 40001) -> float:
+    """As nftables decides, which the tests of the agent show."""
+    asked = {"addresses": address, "own_ports": own, "other_ports": other}
+    fitting = (one for one in rules if one["way"] == way and all(asked[key] in one[key] for key in asked & one.keys()))
+    return float(next(fitting, {"share": 0})["share"])
+
+
+def cut_from(rules: list[Json]) -> set[str]:
+    lost = [{name for name, ip in EVERYBODY.items() if share_lost(rules, way, ip)} for way in ("in", "out")]
+    assert lost[0] == lost[1]
+    return lost[0]
+
+
+def rules_of(fault: Any, cloud: Cloud) -> list[Json]:
+    return list(fault.plan_of(cloud, cloud.pod(fault.pods[0]))["rules"])
+
+
+@pytest.mark.parametrize(
+    ("victim", "whom", "hit", "lost"),
+    [
+        ("an instance of the website", "others", ["notes-0"], {"notes-1", "notes"}),
+        ("an instance of the website", "front", ["notes-0"], {"front-0", "front-1", "front"}),
+        ("every instance of the website", "network", ["notes-0", "notes-1"], {*EVERYBODY}),
+    ],
+)
+def test_who_is_cut_off_from_whom(scenario: Any, cloud: Cloud, victim: str, whom: str, hit: Any, lost: Any) -> None:
+    VICTIMS[victim].suffer(scenario(), f"is cut off from the {whom}", 30)
+    assert sorted(cloud.plans()) == hit
+    rules = cloud.plans()[hit[0]]["rules"]
+    assert cut_from(rules) == lost
+    assert share_lost(rules, "in", "kubelet", own=8000) == (whom == "network")
+
+
+def test_a_leader_keeps_its_clients_the_names_and_the_observer_of_its_node_and_loses_all_else(
+    store: Any, cloud: Cloud
+) -> None:
+    leader = [pod for pod in store.ready_pods() if pod.name == "other-0"]
+    rules = rules_of(fault := disturbances.cut_off("others", 30)(store, leader), cloud)
+    assert EVERYBODY.keys() - cut_from(rules) == {"notes-0", "notes-1", "observer-two"}
+    assert share_lost(rules, "out", "10.96.0.10", other=53) == share_lost(rules, "in", "kubelet", own=8000) == 0
+    assert fault.witnesses[0] == (PODS["other-1"], 6379)
+
+
+def test_a_client_loses_a_store_with_its_sentinels_and_their_services(store: Any, cloud: Cloud) -> None:
+    client = store.system.the(Workload, "server")
+    rules = rules_of(disturbances.cut_off("cache", 30)(client, client.ready_pods()), cloud)
+    assert cut_from(rules) == {name for name in EVERYBODY if name.startswith(("other", "front"))}
+
+
+def test_the_name_service_is_silent_for_every_pod_that_serves_the_website(scenario: Any, cloud: Cloud) -> None:
+    VICTIMS["the name service"].suffer(scenario(), "is silent", 30)
+    assert sorted(cloud.plans()) == ["front-0", "front-1", "notes-0", "notes-1"]
+    rules = cloud.plans()["front-0"]["rules"]
+    assert [share_lost(rules, way, "10.96.0.10", other=53) for way in ("in", "out")] == [1, 0]
+    assert cut_from(rules) == set()
+
+
+def test_a_percentage_becomes_a_share_of_the_incoming_packets(scenario: Any, cloud: Cloud) -> None:
+    VICTIMS["an instance of the website"].disturb(scenario(), disturbances.losing(30, 9))
+    assert [share_lost(cloud.plans()["notes-0"]["rules"], way, "10.0.7.7") for way in ("in", "out")] == [0.3, 0]
+
+
+def test_what_would_be_no_fault_is_a_mistake(scenario: Any, cloud: Cloud) -> None:
+    with pytest.raises(Unknown, match="0 % is no fault"):
+        disturbances.losing(0, 9)
+    with pytest.raises(Unknown, match="5 seconds late at most"):
+        disturbances.delayed(6, 9)
+    with pytest.raises(Unknown, match="no other ready pod"):
+        VICTIMS["every instance of the website"].suffer(scenario(), "is cut off from the others", 9)
+    with pytest.raises(Unknown, match="possible is that it is silent"):
+        VICTIMS["the name service"].disturb(scenario(), disturbances.losing(5, 9))
+    assert cloud.jobs == {}
+
+
+def test_without_consent_it_is_skipped_and_nothing_is_changed(scenario: Any, cloud: Cloud) -> None:
+    with pytest.raises(Skipped, match="which the profile does not allow"):
+        VICTIMS["an instance of the website"].suffer(scenario(SITE), "is cut off from the network", 9)
+    assert cloud.mutations == []
+
+
+@pytest.mark.parametrize(
+    ("more", "hindrance", "kind"),
+    [
+        (AGENT, "", ProcessesFrozen),
+        (AGENT, "no shell", ContainersFrozen),
+        (AGENT + "lacks: {exec: it is audited}", "", ContainersFrozen),
+        ("", "no shell", ProcessesFrozen),
+    ],
+)
+def test_the_agent_freezes_only_what_no_shell_can(
+    scenario: Any, monkeypatch: pytest.MonkeyPatch, more: str, hindrance: str, kind: type
+) -> None:
+    monkeypatch.setattr(workloads, "unstoppable", lambda *_: hindrance)
+    server = scenario(SITE + more).the(Workload, "server")
+    assert type(server.frozen(server.ready_pods(), 9)) is kind
+
+
+@pytest.mark.parametrize(("more", "kind"), [(AGENT, VolumesFilled), ("", VolumeFull)])
+def test_the_only_claim_of_a_container_is_filled_and_none_is_guessed(
+    scenario: Any, cloud: Cloud, more: str, kind: type
+) -> None:
+    server, spec = scenario(SITE + more).the(Workload, "server"), cloud.pod("notes-0")["spec"]
+    spec["volumes"] = [{"name": "tmp", "emptyDir": {}}, {"name": "data", "persistentVolumeClaim": {"claimName": "a"}}]
+    spec["containers"][0]["volumeMounts"] = [{"name": name, "mountPath": f"/{name}"} for name in ("tmp", "data")]
+    fault: Any = disturbances.full(9)(server, server.ready_pods())
+    assert (type(fault), fault.folder) == (kind, "/data")
+    spec["volumes"][0] = {"name": "tmp", "persistentVolumeClaim": {"claimName": "b"}}
+    with pytest.raises(Unknown, match="key `volume`"):
+        disturbances.full(9)(server, server.ready_pods())
+
+
+def test_a_lost_node_is_the_platforms_where_it_can_and_else_the_systems_pods_there(scenario: Any, cloud: Cloud) -> None:
+    world = scenario()
+    fault: Any = lost_nodes.node_lost(world, "two", 60, "power-off")
+    assert (fault.pods, cut_from(rules_of(fault, cloud))) == (["front-0", "notes-0"], {*EVERYBODY})
+    world.suite.platform = fake(node_faults=object())
+    assert isinstance(lost_nodes.node_lost(world, "two", 60, "power-off"), NodeFault)
+    with pytest.raises(Skipped, match="it is shared"):
+        lost_nodes.node_lost(scenario(SITE + AGENT + "lacks: {destructive: it is shared}"), "two", 60, "power-off")
+
+
+def test_pods_that_a_lost_node_spares_are_named(scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(disturbances, "attach_caveat", (caveats := list[str]()).append)
+    system = scenario().installation
+    disturbances.tell_spared(system, ["two"], system.parts.pods("server"))
+    assert len(caveats) == 1
+    assert "front-0" in caveats[0]
+    assert "notes-0" not in caveats[0]
+
+
+@pytest.mark.parametrize(("writers", "more"), [([], set()), ([MINORITY], {"observer-two"})])
+def test_on_a_node_that_is_only_cut_off_its_pods_still_reach_each_other(
+    scenario: Any, cloud: Cloud, writers: list[str], more: set[str]
+) -> None:
+    world = scenario()
+    world.traffic = fake(must_write=writers)
+    rules = rules_of(lost_nodes.node_lost(world, "two", 60, "cut-off"), cloud)
+    assert EVERYBODY.keys() - cut_from(rules) == {"front-0", "notes-0", *more}
+
+
+@pytest.mark.parametrize(
+    "probe", [{}, {"exec": {"command": ["true"]}}, {"tcpSocket": {"port": 1}, "periodSeconds": 20}]
+)
+def test_a_pod_that_would_stay_in_its_service_cannot_stand_for_a_lost_node(
+    scenario: Any, cloud: Cloud, probe: Json
+) -> None:
+    cloud.pod("notes-0")["spec"]["containers"][0]["readinessProbe"] = probe
+    with pytest.raises(Skipped, match="cutting notes-0 off would not stand for the loss of its node"):
+        lost_nodes.node_lost(scenario(), "two", 60, "power-off")
+
+
+def test_the_zone_with_most_of_the_website_is_lost_and_what_only_it_had_is_the_cause(
+    scenario: Any, cloud: Cloud
+) -> None:
+    cloud.move("one", "notes-1")
+    watch(world := scenario())
+    assert places.lose_zone(world, 60).causes == ["every pod was in the lost zone a: server"]
+    assert sorted(cloud.plans()) == ["front-0", "notes-0", "notes-1"]
+
+
+def test_a_place_with_a_primary_is_chosen_last() -> None:
+    cache = RedisStore.__new__(RedisStore)
+    cache.name, cache.leading_pod = "cache", lambda: fake(node="two")
+    pods = [fake(node=node) for node in ("two", "two", "three")]
+    system = fake(serving=["site"], workloads=[cache], parts=fake(ready_pods=lambda _: pods))
+    assert places.node_with_website(system) == ("three", [])
+    assert places.choose(system, {"a": ["two", "three"], "b": ["one"]}) == ("a", ["site", "the primary of cache"])
+    with pytest.raises(Unknown, match="no ready pod of the website runs in b"):
+        places.choose(system, {"b": ["one"]})
+
+
+def drainable(scenario: Any) -> Any:
+    world = scenario(SITE + CORDON)
+    cluster, allow = world.suite.cluster, world.suite.profile.allow
+    runner = FaultRunner(cluster, Guards(cluster, "run", allow=allow), "run")
+    world.suite.faults = lambda: fake(runner=runner)
+    return world
+
+
+def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cloud) -> None:
+    cloud.move("two", "notes-1")
+    world = drainable(scenario)
+    world.suite.observer = Lazy(lambda: world.installation.observer)
+    maintenance.observe_from_elsewhere(world, [f"a machine with an instance of the website {maintenance.EMPTIED}"])
+    assert world.suite.observer().avoided == ["two"]
+    maintenance.observe_from_elsewhere(world, ["an instance of the website is shut down"])
+    assert not world.suite.observer().avoided
+
+
+@pytest.mark.parametrize(
+    ("when", "red", "judged"), [("during", False, False), ("after", True, False), ("after", False, True)]
+)
+def test_a_drain_whose_node_vanishes_is_not_judged(
+    scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, when: str, red: bool, judged: bool
+) -> None:
+    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
+    cloud.move("two", "notes-1")
+    watch(world := drainable(scenario))
+    world.traffic.run.to_suite_time = lambda _: drain.SYSTEM_CLOCK.now()
+    maintenance.empty_websites_node(world)
+    maintenance.demand_node(world, red=True)
+    if when == "during":
+        cloud.delete("nodes", "two")
+    injector(world).end_all()
+    cloud.objects.pop(("nodes", None, "two"), None)
+    with nullcontext() if judged else pytest.raises(Refusal, match="Not judged: somebody else has removed the node"):
+        maintenance.demand_node(world, red=red)
+    assert (cloud.list("jobs"), intents.read_all(cloud)) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("app", "allowed", "codes"),
+    [("notes", 1, []), ("notes", 2, ["budget-allows-all"]), ("ntoes", 1, ["no-disruption-budget"])],
+)
+def test_a_drain_names_the_budget_that_lets_all_pods_go(
+    scenario: Any, cloud: Cloud, app: str, allowed: int, codes: list[str]
+) -> None:
+    budget = {"spec": {"selector": {"matchLabels": {"app": app}}}, "status": {"disruptionsAllowed": allowed}}
+    system = drainable(scenario).installation
+    cloud.put("poddisruptionbudgets", {"metadata": {"name": "spare"}, **budget}, system.namespace)
+    assert budgets.unprotected(system, "server", "two") == [], "a pod on another node serves on"
+    cloud.move("two", "notes-1")
+    found = budgets.unprotected(system, "server", "two")
+    assert [one.rule.code for one in found if "spare" in one] == codes == [one.rule.code for one in found]
+
+
+@pytest.mark.parametrize("refused", [False, True])
+def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
+    scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, refused: bool
+) -> None:
+    monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
+    monkeypatch.setattr(maintenance, "_REFUSED_S", 0.0)
+    cloud.move("two", "notes-1")
+    cloud.refusing = {"notes-1": BUDGET} if refused else {}
+    watch(world := drainable(scenario))
+    world.traffic.thin_out, world.traffic.run.to_suite_time = lambda: None, lambda _: drain.SYSTEM_CLOCK.now() - 1
+    try:
+        assert maintenance.empty_websites_node(world).causes == [
+            "no PodDisruptionBudget selects the server, and all 2 pods of the server were on two [no-disruption-budget]"
+        ]
+    finally:
+        injector(world).end_all()
+    assert {*cloud.evicted()} == {"front-0", "notes-0", "notes-1"}
+    assert world.remarks == ["The machine was not empty yet when the next step began: notes-1."] * refused
+    assert not cloud.get("nodes", "two")["spec"]

@@ -1,0 +1,178 @@
+"""Ways between the parts: what an attempt means, who tries what, and how a broken fence is named."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import network_policies
+from holdfast.clients.reachability import Outcome, Tried, Way, judge, knock, try_targets
+from holdfast.kube import Cluster
+from holdfast.kube.execution import ExecResult
+from support.tests.checks.test_views import POD
+from support.tests.controls.control import fake
+from support.tests.fakes.shop_profile import SHOP
+
+WAY = Way("redis-0:6379", "10.0.0.1", 6379, "resp")
+
+
+@pytest.mark.parametrize(
+    ("code", "said", "outcome"),
+    [
+        (0, "+PONG", Outcome.ANSWERED),
+        (0, "", Outcome.BLOCKED),
+        (124, "", Outcome.BLOCKED),
+        (28, "Connection timed out after 3001 milliseconds", Outcome.BLOCKED),
+        (28, "Resolving timed out after 3001 milliseconds", Outcome.INVALID),
+        (1, "connect: Connection refused", Outcome.BLOCKED),
+        (1, "connect: No route to host", Outcome.BLOCKED),
+        (7, "Failed to connect", Outcome.BLOCKED),
+        (1, "redis: Temporary failure in name resolution", Outcome.INVALID),
+        (6, "Could not resolve host: redis", Outcome.INVALID),
+        (127, "timeout: command not found", Outcome.INVALID),
+        (9, "", Outcome.INVALID),
+    ],
+)
+def test_only_silence_and_refusal_count_as_blocked(code: int, said: str, outcome: Outcome) -> None:
+    assert judge(code, said)[0] is outcome
+
+
+def container(stdout: str, stderr: str = "") -> Cluster:
+    class Fake:
+        def exec(self, *_: Any, **__: Any) -> ExecResult:
+            return ExecResult(stdout, stderr, 0)
+
+    return cast(Cluster, Fake())
+
+
+def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
+    ways = [Way("a", "h", 1, "resp"), Way("b", "h", 2, "sql"), Way("c", "h", 3, "name"), Way("d", "h", 4)]
+    tried = try_targets(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
+    assert [one.outcome for one in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
+    assert [one.seconds for one in tried[:2]] == [3.0, 0.02]
+    assert "bash: broken" in tried[3].said
+
+
+def test_a_connection_counts_as_open_whatever_is_spoken_there() -> None:
+    ways = [Way("a", "h", 1), Way("b", "h", 2), Way("c", "h", 3), Way("d", "h", 4)]
+    text = "0 0.001 0.002 1 Received HTTP/0.9\n1 0.000000 5.0 28 Connection timed out\n2 0.0 0.1 7 Failed\n"
+    tried = knock(container(text), "n", "p", None, ways, 5.0)
+    assert [one.outcome for one in tried] == [
+        Outcome.ANSWERED, Outcome.BLOCKED, Outcome.BLOCKED, Outcome.INVALID,
+    ]  # fmt: skip
+
+
+def attempt(
+    outcome: Outcome,
+    said: str = "+PONG",
+    seconds: float = 0.1,
+    caller: network_policies.Caller | None = None,
+    part: str = "cache",
+) -> network_policies.ConnectionAttempt:
+    by = caller or network_policies.Caller("the application", "application", "shop", "django-a")
+    return network_policies.ConnectionAttempt(
+        by, network_policies.Target(part, WAY, "redis-0"), Tried(WAY, outcome, said, seconds)
+    )
+
+
+WATCHER = network_policies.Caller("the watcher", "cache watcher", "shop", "redis-sentinel-0")
+OUTSIDER = network_policies.Caller("a probe pod", "", "elsewhere", "stranger-1")
+INSIDER = network_policies.Caller("a probe pod inside the namespace", "", "shop", "stranger-2")
+OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
+
+
+@pytest.mark.parametrize(
+    ("attempts", "words"),
+    [
+        ([], "no connection was tried"),
+        (
+            [attempt(SILENT, "no answer in time")],
+            "the application cannot reach the cache: django-a -> redis-0:6379: no",
+        ),
+        (
+            [attempt(SILENT, caller=WATCHER, part="cache watcher")],
+            "watchers cannot reach each other: redis-sentinel-0 -> ",
+        ),
+        ([attempt(OK, "HTTP/1.1 400")], "the application cannot reach the cache"),
+        ([attempt(OK, seconds=3.5)], "is late"),
+        ([attempt(SILENT), attempt(UNTRIED)], "cannot reach"),
+    ],
+)
+def test_ways_that_are_needed(attempts: Sequence[network_policies.ConnectionAttempt], words: str) -> None:
+    assert not network_policies.ConnectionAttempts([attempt(OK)]).trouble(3.0)
+    assert words in "; ".join(network_policies.ConnectionAttempts(attempts).trouble(3.0))
+
+
+@pytest.mark.parametrize(
+    ("attempts", "words"),
+    [
+        ([], "no connection was tried"),
+        (
+            [attempt(OK, caller=OUTSIDER)],
+            "the cache can be reached from outside the namespace by a probe pod: stranger-1",
+        ),
+        ([attempt(OK, caller=INSIDER)], "the cache can be reached by a probe pod inside the namespace: stranger-2"),
+        ([attempt(OK, part=network_policies.SUPERVISOR)], "the database supervisor can be reached by the application"),
+        ([attempt(UNTRIED), attempt(OK)], "can be reached"),
+    ],
+)
+def test_ways_that_must_be_closed(attempts: Sequence[network_policies.ConnectionAttempt], words: str) -> None:
+    matcher = network_policies.are_closed()
+    assert matcher.matches(network_policies.ConnectionAttempts([attempt(SILENT)]))
+    assert words in mismatch(matcher, network_policies.ConnectionAttempts(attempts))
+
+
+def test_what_could_not_be_tried_is_not_known() -> None:
+    untried = attempt(UNTRIED, "no such program")
+    with pytest.raises(Unknown, match="nothing is known"):
+        network_policies.ConnectionAttempts([attempt(OK), untried]).trouble(3.0)
+    with pytest.raises(Unknown, match="nothing is known"):
+        network_policies.are_closed().matches(network_policies.ConnectionAttempts([attempt(SILENT), untried]))
+
+
+@pytest.mark.parametrize(
+    ("how", "said", "speaks"),
+    [
+        ("sql", "N", True),
+        ("sql", "H", False),
+        ("resp", "-NOAUTH Authentication required.", True),
+        ("resp", "-ERR unknown", False),
+        ("http", "200", True),
+        ("http", "403", False),
+        ("https", "403", True),
+        ("https", "000", False),
+        ("name", "10.0.0.1 STREAM x", True),
+    ],
+)
+def test_an_answer_must_be_in_the_language_of_the_question(how: Any, said: str, speaks: bool) -> None:
+    assert network_policies._speaks(how, said) is speaks
+
+
+def test_the_ways_of_every_part_follow_from_the_profile() -> None:
+    system: Any = SimpleNamespace(profile=SHOP, namespace="shop", parts=SimpleNamespace(ready_pods=lambda _: [POD]))
+    needed = {part: {one.part for one in network_policies._needed(system, part, {})} for part in SHOP.entries}
+    assert needed["application"] == {network_policies.NAMES, "database", "cache", "cache watcher"}
+    assert needed["front"] == {network_policies.NAMES, "application"}
+    assert needed["database"] == {
+        network_policies.NAMES,
+        network_policies.PLATFORM,
+        network_policies.SUPERVISOR,
+        "database",
+    }
+    closed = {one.part for one in network_policies._store_targets(system)}
+    assert closed == {"database", network_policies.SUPERVISOR, "cache", "cache watcher"}
+    assert {one.way.name for one in network_policies._application_targets(system)} >= {
+        "django-service.shop:80",
+        "django-service.shop:8000",
+    }
+
+
+@pytest.mark.parametrize("selector", ["app=db, tier=data", "app==db,tier", "app in (db,cache),tier!=web,!old"])
+def test_a_disguise_has_the_labels_that_a_selector_of_any_form_names(selector: str) -> None:
+    pod = fake(labels={"app": "db", "tier": "data", "revision": "7"})
+    system = fake(profile=fake(entry=lambda _: fake(selector=selector)), parts=fake(ready_pods=lambda _: [pod]))
+    assert network_policies._labels(system, "database") == {"app": "db", "tier": "data"}

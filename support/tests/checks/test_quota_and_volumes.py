@@ -1,0 +1,266 @@
+"""Resource quota, need and volumes: each way of being wrong is named."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from decimal import Decimal
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import volumes
+from holdfast.checks.quota import capacity, quota
+from holdfast.scenario.inspection_results import is_as_agreed
+from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
+from support.tests.fakes.api_fake import FakeApi
+from support.tests.fakes.shop_profile import SHOP
+
+PROFILE = SHOP
+SIZES = PROFILE.container_sizes
+assert SIZES is not None
+RANGE = {"type": "Container", "max": SIZES.max, "default": SIZES.default, "defaultRequest": SIZES.default_request}
+HARD = {name: str(figure) for name, figure in PROFILE.quota.items()}
+
+
+def seen_quota(**change: str | None) -> dict[str, Any]:
+    hard = {name: figure for name, figure in {**HARD, **change}.items() if figure is not None}
+    return {"metadata": {"name": "q"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": {"services": "10"}}}
+
+
+def budget_of(*quotas: dict[str, Any], limits: dict[str, Any] | None = None) -> quota.ResourceQuota:
+    return quota.ResourceQuota(quotas, [{"spec": {"limits": [limits or RANGE]}}], PROFILE)
+
+
+IDLE = {"metadata": {"name": "idle"}, "spec": {"hard": {"pods": "0"}, "scopes": ["BestEffort"]}, "status": {}}
+
+BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
+    (lambda: budget_of(seen_quota(pods="18")), "the quota has pods 18 instead of 30"),
+    (lambda: budget_of(seen_quota(pods=None)), "the quota has pods nothing instead of 30"),
+    (lambda: budget_of(seen_quota(ingresses="3")), "the quota has ingresses 3 instead of nothing"),
+    (lambda: budget_of(seen_quota(), seen_quota(pods="25")), "the quota has pods 25 instead of 30"),
+    (lambda: budget_of(seen_quota(), {**seen_quota(pods="5"), "metadata": {"name": "cap"}}), "ResourceQuota q and cap"),
+    (lambda: budget_of(), "there is no ResourceQuota"),
+    (lambda: budget_of(seen_quota(), IDLE), "a scoped ResourceQuota for BestEffort was not agreed"),
+    (lambda: budget_of(IDLE), "there is no ResourceQuota"),
+    (lambda: budget_of(seen_quota(), limits={"type": "Pod"}), "the max of a container has cpu nothing instead"),
+    (
+        lambda: budget_of(seen_quota(), limits={**RANGE, "default": {"cpu": "1", "memory": "128Mi"}}),
+        "the default of a container has cpu 1 instead of 0.2",
+    ),
+    (lambda: budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "1"}}), "a rule about min was not agreed"),
+    (lambda: budget_of(seen_quota(), limits={**RANGE, "type": "Pod"}), "a rule for every Pod was not agreed"),
+    (lambda: budget_of({**seen_quota(), "status": {}}), "q is not in force"),
+]
+
+
+def test_a_budget_as_agreed_is_accepted_however_it_is_written() -> None:
+    matcher = is_as_agreed()
+    assert matcher.matches(budget_of(seen_quota())), mismatch(matcher, budget_of(seen_quota()))
+    assert matcher.matches(budget_of(seen_quota(**{"requests.cpu": "1.2", "limits.memory": "6Gi"})))
+
+
+def test_a_budget_for_some_instances_forbids_no_others() -> None:
+    assert budget_of(seen_quota(), IDLE).hard["pods"] == 30
+
+
+@pytest.mark.parametrize(("seen", "words"), BUDGETS)
+def test_a_figure_that_differs_is_named(seen: Callable[[], quota.ResourceQuota], words: str) -> None:
+    assert words in mismatch(is_as_agreed(), seen())
+
+
+def test_a_stricter_rule_beside_the_agreed_one_is_named() -> None:
+    agreed = budget_of(seen_quota())
+    stricter = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
+    both = replace(agreed, ranges=[stricter, *agreed.ranges])
+    said = "the max of a container has memory 536870912 and 1073741824 in different LimitRanges"
+    assert said in mismatch(is_as_agreed(), both)
+    assert is_as_agreed().matches(replace(agreed, ranges=[*agreed.ranges] * 2))
+
+
+MEMORY = "needs more memory than one instance may have"
+RULE = 'pods "x" is forbidden: maximum memory usage per Container is 1Gi, but limit is 1181116007'
+
+
+def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, left: Any = ()) -> quota.AdmissionAttempt:
+    return quota.AdmissionAttempt(demand, created, refusal, left)
+
+
+@pytest.mark.parametrize(
+    ("seen", "words"),
+    [
+        (newcomer(created={"spec": {}}, refusal=""), "a program that needs more memory than one instance may have was"),
+        (newcomer("does not say what it needs"), "a program that does not say what it needs was refused"),
+        (newcomer(refusal="exceeded quota: q"), 'does not name the rule "maximum memory usage per Container"'),
+    ],
+)
+def test_a_budget_that_is_not_enforced_is_named(seen: quota.AdmissionAttempt, words: str) -> None:
+    assert is_refused_because(TOO_MUCH).matches(newcomer())
+    assert words in mismatch(is_refused_because(TOO_MUCH), seen)
+
+
+def test_what_is_left_of_a_refused_program_is_named() -> None:
+    assert quota.has_left_nothing().matches(newcomer())
+    assert mismatch(quota.has_left_nothing(), newcomer(left=["newcomer-1"])) == "newcomer-1 is left behind"
+
+
+def without_sizes(**resources: Any) -> quota.AdmissionAttempt:
+    given = {"limits": SIZES.default, "requests": SIZES.default_request, **resources} if SIZES else {}
+    return newcomer("does not say what it needs", {"spec": {"containers": [{"resources": given}]}}, "")
+
+
+def test_something_without_sizes_is_given_the_agreed_ones() -> None:
+    matcher = quota.has_the_agreed_sizes(PROFILE)
+    assert matcher.matches(without_sizes())
+    assert "its limit has cpu nothing" in mismatch(matcher, without_sizes(limits={"memory": "128Mi"}))
+    assert "request has memory 33554432 instead of" not in mismatch(matcher, without_sizes(requests=None))
+    assert "request has memory nothing" in mismatch(matcher, without_sizes(requests=None))
+    assert "exceeded quota" in mismatch(matcher, newcomer("does not say what it needs", None, "exceeded quota"))
+
+
+def test_a_profile_without_sizes_proves_nothing() -> None:
+    with pytest.raises(Unknown, match="sizes"):
+        quota.agreed_sizes(PROFILE.model_copy(update={"container_sizes": None}))
+
+
+@pytest.mark.parametrize(
+    ("strategy", "size", "further"),
+    [
+        ({"type": "Recreate"}, 3, 0),
+        ({"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1}}, 5, 1),
+        ({"rollingUpdate": {"maxSurge": "50%"}}, 5, 3),
+        ({}, 5, 2),  # a quarter, rounded up
+    ],
+)
+def test_further_instances_during_a_replacement(strategy: Any, size: int, further: int) -> None:
+    assert capacity.surge(strategy, size) == further
+
+
+def test_what_one_instance_takes() -> None:
+    small = {"resources": {"requests": {"cpu": "50m"}, "limits": {"cpu": "1", "memory": "320Mi"}}}
+    first = {"resources": {"limits": {"cpu": "2", "memory": "64Mi"}}}
+    found = capacity.each_of({"containers": [small, {}], "initContainers": [first]}, budget_of(seen_quota()))
+    assert found["requests.cpu"] == Decimal("2")  # the first step has a limit only
+    assert found["requests.memory"] == (320 + 32) * 1024**2
+    assert found["limits.cpu"] == Decimal("2")
+    assert found["limits.memory"] == (320 + 128) * 1024**2
+
+
+def test_every_line_of_the_budget_is_compared_with_its_need() -> None:
+    each = {"requests.memory": quota.amount("100Mi"), "limits.memory": quota.amount("1Gi")}
+    lines = capacity.lines_of([capacity.Demand("a", 20, each), capacity.Demand("b", 3, {})], budget_of(seen_quota()))
+    known = {line.name: line for line in lines}
+    assert known["pods"].need == 23
+    assert known["requests.memory"].need == quota.amount("2000Mi")
+    assert known["limits.memory"].left < 0
+    assert known["services"].need == 10
+
+
+@pytest.mark.parametrize(
+    ("lines", "words"),
+    [
+        ([capacity.Line("pods", Decimal(23), Decimal(18))], "quota forbids further pods: pods: 23 of 18 needed"),
+        ([capacity.Line("pods", Decimal(28), Decimal(30))], "pods: 28 of 30 needed, 6.7 % left"),
+        ([capacity.Line("limits.cpu", Decimal(19), Decimal(20))], "limits.cpu: 19 of 20 needed, 5.0 % left"),
+        ([], "no ResourceQuota"),
+    ],
+)
+def test_a_line_without_room_is_named(lines: Any, words: str) -> None:
+    matcher = capacity.leaves(Decimal(10))
+    assert matcher.matches(capacity.ResourceNeed([capacity.Line("pods", Decimal(27), Decimal(30))]))
+    assert words in mismatch(matcher, capacity.ResourceNeed(lines))
+
+
+def test_of_a_cronjob_one_run_takes_room_however_many_have_finished() -> None:
+    api, place = FakeApi(), PROFILE.cluster.namespace
+    for part in PROFILE.entries.values():
+        spec = {"replicas": 1, "strategy": {"type": "Recreate"}, "template": {"spec": {}}}
+        api.put(f"{part.kind.lower()}s", part.name, place, spec=spec)
+    api.put("jobs", "migration", place, spec={"template": {"spec": {}}})
+    for night in range(3):
+        nightly = {"ownerReferences": [{"kind": "CronJob", "name": "report"}]}
+        api.put("jobs", f"report-{night}", place, metadata=nightly, spec={"template": {"spec": {}}})
+    api.put("pods", "report-0-x", place, spec={}, status={"phase": "Succeeded"})
+    api.put("horizontalpodautoscalers", "h", place, spec={"scaleTargetRef": {"name": "another"}, "maxReplicas": 9})
+    api.put("limitranges", "l", place, spec={"limits": [RANGE]})
+    api.put("resourcequotas", "q", place, **seen_quota())
+    system: Any = SimpleNamespace(cluster=api.cluster(), namespace=place, profile=PROFILE)
+    (pods,) = [line for line in capacity.add_up(system).lines if line.name == "pods"]
+    assert pods.need == len(PROFILE.entries) + 2
+
+
+def test_the_agreed_claims_are_nine() -> None:
+    names = [name for _, name, _ in volumes.agreed_claims(PROFILE)]
+    assert len(names) == 9
+    assert {"pgdata-jewelry-shop-db-0", "data-redis-2", "data-redis-sentinel-1"} <= set(names)
+    with pytest.raises(Unknown, match="names no volume"):
+        volumes.agreed_claims(PROFILE.model_copy(update={"postgres": {}, "redis": {}}))
+
+
+GOING = {"deletionTimestamp": "2026-01-01T00:00:00Z"}
+BODY: dict[str, Any] = {
+    "metadata": {},
+    "spec": {"volumeName": "pv-1", "resources": {"requests": {"storage": "1Gi"}}},
+    "status": {"phase": "Bound", "capacity": {"storage": "1024Mi"}},
+}
+USER = volumes.ClaimMount("db-0", True, ["/data"], [volumes.DataFolder("/data/pgroot", "/data")])
+CLAIM = volumes.Claim("database", "pgdata-db-0", "1Gi", "/data", BODY, [USER])
+LOST = "database data is not on a persistent volume"
+
+
+@pytest.mark.parametrize(
+    ("change", "words"),
+    [
+        ({"body": None}, f"{LOST}: claim pgdata-db-0 is missing"),
+        ({"body": {**BODY, "status": {"phase": "Pending"}}}, "claim pgdata-db-0 is Pending"),
+        ({"body": {**BODY, "metadata": GOING}}, "claim pgdata-db-0 is being removed"),
+        ({"size": "2Gi"}, "claim pgdata-db-0 has 1024Mi of 1Gi, agreed are 2Gi"),
+        ({"users": []}, f"{LOST}: claim pgdata-db-0 is mounted by no ready pod"),
+        ({"users": [replace(USER, ready=False)]}, "mounted by no ready pod"),
+        ({"users": [USER, replace(USER, pod="db-1")]}, "is shared by db-0, db-1"),
+        ({"users": [replace(USER, mounts=["/other"])]}, f"{LOST}: db-0 has pgdata-db-0 at /other"),
+        (
+            {"users": [replace(USER, folders=[volumes.DataFolder("/tmp/pg", "/")])]},
+            f"{LOST}: /tmp/pg of db-0 lies on /",
+        ),
+        ({"users": [replace(USER, folders=[])]}, "it is unknown where db-0 keeps its data"),
+    ],
+)
+def test_data_that_would_not_survive_is_named(change: dict[str, Any], words: str) -> None:
+    matcher = volumes.hold_the_data()
+    assert matcher.matches(volumes.Claims([CLAIM], [])), mismatch(matcher, volumes.Claims([CLAIM], []))
+    assert words in mismatch(matcher, volumes.Claims([replace(CLAIM, **change)], []))
+
+
+def test_shared_unused_and_missing_volumes_are_named() -> None:
+    matcher = volumes.hold_the_data()
+    twice = volumes.Claims([CLAIM, replace(CLAIM, name="pgdata-db-1")], ["old"])
+    assert "several claims are bound to pv-1" in mismatch(matcher, twice)
+    assert "claim old is mounted by no pod" in mismatch(matcher, twice)
+    assert "no volume was agreed for the cache" in mismatch(matcher, volumes.Claims([CLAIM], [], ["cache"]))
+
+
+@pytest.mark.parametrize(
+    ("hard", "used", "more", "found"),
+    [
+        ({"pods": "20"}, {"pods": "18"}, 2, []),
+        ({"pods": "18"}, {"pods": "18"}, 0, []),
+        (
+            {"pods": "18"},
+            {"pods": "17"},
+            2,
+            ["quota forbids further pods: 17 of 18 are there, 2 more are needed for maxReplicas"],
+        ),
+        ({"count/pods": "18"}, {"count/pods": "18"}, 1, ["quota forbids further pods: 18 of 18 are there, 1 more"]),
+        ({"services": "1"}, {"services": "1"}, 2, []),
+    ],
+)
+def test_a_budget_that_has_no_room_for_further_pods(
+    hard: dict[str, str], used: dict[str, str], more: int, found: list[str]
+) -> None:
+    body = {"metadata": {"name": "q"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
+    seen = quota.forbids_pods(budget_of(body), more)
+    assert len(seen) == len(found)
+    assert all(one.startswith(begin) for one, begin in zip(seen, found, strict=True))

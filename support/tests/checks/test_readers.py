@@ -1,0 +1,245 @@
+"""What is read from the cluster and the stores for quota, settings, volumes and lives, with a cluster in memory."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from holdfast.base.cleaning import CleanUps
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import volumes
+from holdfast.checks.configuration import configuration, in_use
+from holdfast.checks.quota import quota
+from holdfast.checks.workloads import restarts
+from holdfast.kube import ApiError, Json, NotFound
+from holdfast.kube.execution import ExecResult
+from holdfast.scenario.installation import Versions, component_of
+from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.workloads import Parts
+from holdfast_examples.jewelry_shop.binding.settings import Own
+from support.tests.fakes.shop_profile import SHOP
+
+PROFILE = SHOP
+VERSIONS = Versions("1.0.0", {"django-0": "1.0.0"})
+ENVIRONMENT = "REDIS_PASSWORD=hidden-value-1\0LOG_LEVEL=INFO\0EMPTY=\0"
+VARIABLE = {"name": "REDIS_PASSWORD", "valueFrom": {"secretKeyRef": {"name": "redis-secrets", "key": "password"}}}
+
+
+class Memory:
+    """Objects by kind; pods are found by the part they are labelled with."""
+
+    def __init__(self) -> None:
+        self.objects: dict[str, list[Json]] = {}
+        self.told = ExecResult(ENVIRONMENT, "", 0)
+        self.refusal: ApiError | None = None
+        self.may = True
+        self.deleted: list[str] = []
+
+    def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> list[Json]:
+        wanted = dict(pair.split("=", 1) for pair in labels.split(",") if pair)
+        found = self.objects.get(kind, [])
+        return [one for one in found if wanted.items() <= one["metadata"].get("labels", {}).items()]
+
+    def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
+        for one in self.objects.get(kind, []):
+            if one["metadata"]["name"] == name:
+                return one
+        raise NotFound(404, "NotFound", name)
+
+    def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
+        if self.refusal:
+            raise self.refusal
+        self.objects.setdefault(kind, []).append(body)
+        return body
+
+    def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
+        self.deleted.append(name)
+
+    def exec(self, namespace: str, pod: str, command: Sequence[str], **_: Any) -> ExecResult:
+        mounts = "/var/lib/redis\n36 35 98:0 / /var/lib/redis rw\n"
+        return ExecResult(mounts, "", 0) if "mountinfo" in " ".join(command) else self.told
+
+    def allowed(self, *_: Any) -> bool:
+        return self.may
+
+
+def pod(part: str, number: int, **spec: Any) -> Json:
+    described = PROFILE.entry(part)
+    labels = dict(pair.split("=", 1) for pair in described.selector.split(","))
+    name = f"{described.name}-{number}"
+    container = {"name": described.container, "image": "shop:1", "env": [VARIABLE], "volumeMounts": []}
+    owner = [{"kind": described.kind.replace("Deployment", "ReplicaSet"), "name": described.name}]
+    lives = [{"name": described.container, "restartCount": number, "state": {"running": {}}}]
+    return {
+        "metadata": {"name": name, "uid": f"uid-{name}", "labels": labels, "ownerReferences": owner},
+        "spec": {"containers": [container], **spec},
+        "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": lives},
+    }
+
+
+def workload(part: str) -> Json:
+    name = PROFILE.entry(part).name
+    metadata = {"name": name, "uid": name, "creationTimestamp": "2026-01-01T00:00:00Z"}
+    return {"metadata": metadata, "spec": {"replicas": 1, "template": {"spec": pod(part, 0)["spec"]}}, "status": {}}
+
+
+@pytest.fixture
+def memory() -> Memory:
+    found = Memory()
+    found.objects["pods"] = [pod(word, 0) for word in PROFILE.entries]
+    for word, part in PROFILE.entries.items():
+        found.objects.setdefault(f"{part.kind.lower()}s", []).append(workload(word))
+        owner = [{"kind": part.kind, "name": part.name}]
+        metadata = {"name": part.name, "labels": pod(word, 0)["metadata"]["labels"], "ownerReferences": owner}
+        found.objects.setdefault("replicasets", []).append({"metadata": metadata})
+    found.objects["secrets"] = [{"metadata": {"name": "redis-secrets"}, "data": {"password": "aGlkZGVuLXZhbHVlLTE="}}]
+    found.objects["configmaps"] = [{"metadata": {"name": "app-config"}, "data": {"APP_VERSION": "1.0.0"}}]
+    return found
+
+
+def system_of(memory: Memory) -> Any:
+    cluster: Any = memory
+    system = SimpleNamespace(
+        cluster=cluster,
+        profile=PROFILE,
+        effects={},
+        secret_lengths={},
+        own=Own(**PROFILE.own),
+        namespace="shop",
+        subject="",
+        parts=Parts(cluster, PROFILE),
+        configured=lambda _: "1.0.0",
+        versions=lambda: VERSIONS,
+        instance=lambda _: SimpleNamespace(send=lambda *_: SimpleNamespace(status=200, told=lambda _: "1.0.0")),
+        reader=None,
+        secret=str,
+        observer=SimpleNamespace(ask_redis=lambda *asked, **_: [_TOLD[asked[3][0][0]]]),
+    )
+
+    def the(_: type, name: str) -> Any:
+        made: Any = component_of(PROFILE, name)(system, name)
+        vars(made)["sql"] = SimpleNamespace(value=lambda *_: "/var/lib/postgresql/data/pgroot")
+        return made
+
+    system.the = the
+    return system
+
+
+_TOLD = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"}
+
+
+def test_what_an_instance_works_with_is_asked_of_the_instance(memory: Memory) -> None:
+    seen = in_use.ask_instances(system_of(memory))
+    assert len(seen.instances) == len(PROFILE.entries)
+    assert seen.instances[0].environment == {"REDIS_PASSWORD": "hidden-value-1", "LOG_LEVEL": "INFO", "EMPTY": ""}
+    assert seen.versions is VERSIONS
+    assert "hidden-value-1" not in repr(seen)
+
+
+def test_an_instance_that_cannot_be_asked_is_unknown(memory: Memory) -> None:
+    memory.told = ExecResult("", "no such file", 1)
+    with pytest.raises(Unknown, match="cannot be read"):
+        in_use.ask_instances(system_of(memory))
+    memory.objects["pods"] = []
+    with pytest.raises(Unknown, match="no ready pod"):
+        in_use.ask_instances(system_of(memory))
+
+
+def test_secrets_are_read_but_never_printed(memory: Memory) -> None:
+    seen = configuration.read_configuration(system_of(memory))
+    assert seen.secrets["redis-secrets"] == {"password": "hidden-value-1"}
+    assert seen.secrets["app-secrets"] == {}
+    assert ("redis-secrets", "password") in seen.required
+    assert "hidden-value-1" not in repr(seen)
+
+
+def world_of(memory: Memory) -> Any:
+    suite = SimpleNamespace(run="run")
+    return SimpleNamespace(installation=system_of(memory), suite=suite, clean_ups=CleanUps())
+
+
+def test_a_newcomer_is_never_run_and_always_removed(memory: Memory) -> None:
+    world = world_of(memory)
+    seen = quota.start_newcomer(world, "does not say what it needs")
+    assert seen.created
+    assert seen.created["spec"]["nodeSelector"]
+    assert seen.left_behind == [seen.created["metadata"]["name"]]
+    world.clean_ups.run()
+    assert memory.deleted == list(seen.left_behind)
+
+
+@pytest.mark.parametrize(
+    ("demand", "containers"),
+    [
+        ("needs more memory than one instance may have", [{"memory": "1181116007"}]),
+        ("needs more processor time than one instance may have", [{"cpu": "2200m"}]),
+        ("needs more than the whole system may have", [{"cpu": "2", "memory": "1Gi"}] * 7),
+    ],
+)
+def test_a_newcomer_asks_for_too_much(memory: Memory, demand: str, containers: list[Json]) -> None:
+    seen = quota.start_newcomer(world_of(memory), demand)
+    assert seen.created
+    assert [one["resources"]["limits"] for one in seen.created["spec"]["containers"]] == containers
+
+
+def test_a_refused_newcomer_leaves_nothing(memory: Memory) -> None:
+    memory.refusal = ApiError(403, "Forbidden", "maximum memory usage per Container is 1Gi")
+    seen = quota.start_newcomer(world_of(memory), "needs more memory than one instance may have")
+    assert is_refused_because(TOO_MUCH).matches(seen), mismatch(is_refused_because(TOO_MUCH), seen)
+
+
+def test_without_the_right_to_start_anything_a_refusal_proves_nothing(memory: Memory) -> None:
+    memory.may = False
+    with pytest.raises(Unknown):
+        quota.start_newcomer(world_of(memory), "does not say what it needs")
+
+
+def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> None:
+    holder = pod("cache", 0, volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data-redis-0"}}])
+    holder["spec"]["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": "/var/lib/redis"}]
+    memory.objects["pods"] = [holder]
+    body = {
+        "metadata": {"name": "data-redis-0"},
+        "spec": {"volumeName": "pv", "resources": {"requests": {"storage": "256Mi"}}},
+        "status": {"phase": "Bound", "capacity": {"storage": "256Mi"}},
+    }
+    others = ("data-redis-7", "backups", "backups-0")
+    memory.objects["persistentvolumeclaims"] = [body, *({**body, "metadata": {"name": name}} for name in others)]
+    system = system_of(memory)
+    seen = volumes.read_claims(system)
+    claims = {claim.name: claim for claim in seen.claims}
+    assert claims["data-redis-0"].complaints() == []
+    assert claims["data-redis-1"].complaints() == [
+        "cache data is not on a persistent volume: claim data-redis-1 is missing"
+    ]
+    assert seen.unused == ["data-redis-7"], "a claim of a backup is mounted only while its Job runs"
+    system.subject = "cache"
+    assert volumes.read_claims(system).unused == [], "a general promise allows what a scale-down has left"
+
+
+@pytest.mark.parametrize(
+    ("part", "folders"),
+    [
+        ("database", ["/var/lib/postgresql/data/pgroot", "/var/lib/postgresql/data/pgroot/pg_wal"]),
+        ("cache", ["/var/lib/redis"]),
+        ("cache watcher", ["/var/lib/redis"]),
+    ],
+)
+def test_every_store_tells_where_it_keeps_its_data(memory: Memory, part: str, folders: list[str]) -> None:
+    system = system_of(memory)
+    found = volumes._folders(system, part, system.parts.pods(part)[0])
+    assert [one.folder for one in found] == folders
+    assert {one.mount for one in found} == {"/var/lib/redis"}
+
+
+def test_the_lives_of_all_parts_are_read(memory: Memory) -> None:
+    lives = restarts.read_lives(system_of(memory))
+    assert len(lives.lives) == len(PROFILE.entries)
+    assert lives.desired["redis"] == 1
+    assert restarts.go_on_undisturbed(lives).matches(lives)
+    memory.objects["pods"] = [one for one in memory.objects["pods"] if one["metadata"]["name"] != "nginx-0"]
+    with pytest.raises(Unknown, match="nginx has no pod"):
+        restarts.read_lives(system_of(memory))

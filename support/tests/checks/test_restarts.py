@@ -1,0 +1,171 @@
+"""Parts that fail silently are named; the suite's own faults are not blamed on them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import mismatch
+from holdfast.checks.workloads import restarts
+from holdfast.faults import history
+from holdfast.kube import Json, NotFound
+from holdfast.profiles.model import Workload
+from holdfast.scenario.workloads import Parts
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
+
+NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
+LIFE = restarts.ContainerRestarts("redis", "redis-0", "u0", "redis", 1, "", None)
+KILLED = restarts.End("Error", 137, NOON + timedelta(minutes=5))
+
+
+def lives(*found: restarts.ContainerRestarts, desired: int = 1, faults: Any = ()) -> restarts.Lives:
+    return restarts.Lives(found, {"redis": desired}, {"redis": NOON}, faults)
+
+
+@pytest.mark.parametrize(
+    ("life", "words"),
+    [
+        (replace(LIFE, last=KILLED), "redis of redis-0 ended with Error (137) at 2026-01-01 12:05"),
+        (replace(LIFE, last=restarts.End("OOMKilled", 0, KILLED.at)), "ended with OOMKilled"),
+        (replace(LIFE, last=restarts.End("Error", 1, None)), "at an unknown time"),
+        (replace(LIFE, waiting="CrashLoopBackOff"), "is stuck waiting: CrashLoopBackOff"),
+        (replace(LIFE, waiting="ImagePullBackOff"), "is stuck waiting: ImagePullBackOff"),
+    ],
+)
+def test_a_part_that_has_failed_is_named(life: restarts.ContainerRestarts, words: str) -> None:
+    assert words in mismatch(restarts.have_not_failed(), lives(life))
+
+
+@pytest.mark.parametrize(
+    "life",
+    [
+        LIFE,
+        replace(LIFE, waiting="ContainerCreating"),
+        replace(LIFE, last=restarts.End("Completed", 0, KILLED.at)),
+        replace(LIFE, last=restarts.End("Error", 1, NOON - timedelta(seconds=1))),  # before delivery
+        replace(LIFE, last=restarts.End("Unknown", 255, KILLED.at)),  # away with its machine
+    ],
+)
+def test_what_is_no_failure_is_not_blamed(life: restarts.ContainerRestarts) -> None:
+    assert restarts.have_not_failed().matches(lives(life))
+
+
+def test_an_end_by_a_fault_of_the_suite_is_not_blamed() -> None:
+    span = history.Span(KILLED.at.timestamp() - 20, KILLED.at.timestamp() - 10) if KILLED.at else None
+    assert span
+    killed = replace(LIFE, last=KILLED)
+    assert restarts.have_not_failed().matches(lives(killed, faults=[span]))
+    assert not restarts.have_not_failed().matches(lives(killed, faults=[replace(span, end=span.end - 600)]))
+
+
+@pytest.mark.parametrize(
+    ("now", "words"),
+    [
+        (lives(replace(LIFE, restarts=2, last=KILLED)), "redis of redis-0 was restarted during the observation"),
+        (lives(LIFE, replace(LIFE, uid="u1", pod="redis-1", restarts=1)), "redis of redis-1 was restarted"),
+        (lives(replace(LIFE, waiting="CrashLoopBackOff")), "is stuck waiting"),
+        (lives(replace(LIFE, uid="u9", restarts=0)), "redis-0 is gone and was replaced"),
+    ],
+)
+def test_a_part_that_does_not_go_on_is_named(now: restarts.Lives, words: str) -> None:
+    matcher = restarts.go_on_undisturbed(lives(LIFE))
+    assert matcher.matches(lives(LIFE))
+    assert words in mismatch(matcher, now)
+
+
+def test_what_an_autoscaler_gives_back_is_no_failure() -> None:
+    before = lives(LIFE, replace(LIFE, uid="u1", pod="redis-1"), desired=2)
+    assert restarts.go_on_undisturbed(before).matches(lives(LIFE, desired=1))
+    assert not restarts.go_on_undisturbed(before).matches(lives(LIFE, desired=2))
+
+
+def test_a_container_is_read() -> None:
+    ended = {"reason": "OOMKilled", "exitCode": 137, "finishedAt": "2026-01-01T12:05:00Z"}
+    entry = {"name": "c", "restartCount": 2, "state": {"running": {}}, "lastState": {"terminated": ended}}
+    life = restarts.read_container("redis", {"name": "p", "uid": "u"}, entry)
+    assert (life.restarts, life.waiting) == (2, "")
+    assert life.last == restarts.End("OOMKilled", 137, KILLED.at)
+    waiting = {"name": "c", "restartCount": 0, "state": {"waiting": {"reason": "ImagePullBackOff"}}}
+    assert restarts.read_container("redis", {"name": "p", "uid": "u"}, waiting).waiting == "ImagePullBackOff"
+
+
+class Clock(FakeCluster):
+    """A cluster at noon."""
+
+    def now(self) -> datetime:
+        return NOON
+
+
+def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "sidecar") -> list[str]:
+    """What is wrong with a part whose sidecar has run for `since` seconds, and for `lasted` seconds the time before."""
+    cluster, began = Clock(), NOON - timedelta(seconds=since)
+    ended = {"reason": "Error", "exitCode": 1, "finishedAt": began.isoformat()}
+    ended["startedAt"] = (began - timedelta(seconds=lasted)).isoformat()
+    pod = ready_pod("db-0")
+    pod["status"]["containerStatuses"].append(
+        {
+            "name": sidecar,
+            "ready": True,
+            "restartCount": restarted,
+            "state": {"running": {"startedAt": began.isoformat()}},
+            "lastState": {"terminated": ended},
+        }
+    )
+    cluster.put("pods", pod, "shop")
+    cluster.put("statefulsets", {"metadata": {"name": "db"}, "spec": {"replicas": 1}}, "shop")
+    entry = Workload.model_validate({"statefulset": "db"})
+    profile: Any = fake(cluster=fake(namespace="shop"), entries={"till": entry}, entry=lambda _: entry)
+    return Parts(cluster.as_cluster(), profile).state("till").complaints()
+
+
+@pytest.mark.parametrize("since", [0, 7, 14.9])
+def test_what_is_restarted_again_and_again_is_not_ready_in_its_good_moments(since: float) -> None:
+    told = ["db-0 restarts again and again: sidecar (Error, exit code 1)"]
+    assert seen_at_noon(restarted=5, lasted=15, since=since) == told
+
+
+@pytest.mark.parametrize(
+    ("restarted", "lasted", "since"),
+    [(1, 15, 5), (5, 15, 31), (5, 3 * 86_400, 5)],
+    ids=["once", "it runs for longer than before", "after days"],
+)
+def test_a_restart_that_is_over_is_forgiven(restarted: int, lasted: float, since: float) -> None:
+    assert seen_at_noon(restarted, lasted, since) == []
+
+
+def test_restarts_by_faults_of_the_suite_are_forgiven(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(history, "spans", lambda _: [history.Span(NOON.timestamp() - 60, NOON.timestamp() - 50)])
+    assert seen_at_noon(restarted=5, lasted=15, since=5) == []
+
+
+class Notes:
+    """A cluster that keeps one object."""
+
+    def __init__(self) -> None:
+        self.data: dict[str, str] | None = None
+
+    def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
+        if self.data is None:
+            raise NotFound(404, "NotFound", name)
+        return {"data": dict(self.data)}
+
+    def create(self, kind: str, body: Json, namespace: str | None = None) -> None:
+        self.data = body["data"]
+
+    def patch(self, kind: str, name: str, body: Json, namespace: str | None = None) -> None:
+        merged = {**(self.data or {}), **body["data"]}
+        self.data = {key: value for key, value in merged.items() if value is not None}
+
+
+def test_faults_are_remembered_for_a_day() -> None:
+    notes: Any = Notes()
+    assert history.spans(notes) == []
+    history.remember(notes, "a", 10, clock=lambda: 1000.0)
+    history.remember(notes, "b", 0, clock=lambda: 2000.0)
+    assert history.spans(notes) == [history.Span(1000.0, 1010.0), history.Span(2000.0, 2000.0)]
+    history.remember(notes, "c", 5, clock=lambda: 88_000.0)
+    assert [span.begin for span in history.spans(notes)] == [2000.0, 88_000.0]

@@ -1,0 +1,77 @@
+"""Journeys in the rest of the product: the agent's ConfigMap, `profile check`, and the subjects of WB-111."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from behave.parser import parse_file
+
+from holdfast.base.paths import project_dir
+from holdfast.checks.web.journeys import script
+from holdfast.checks.web.journeys.customer import Customer
+from holdfast.observer import agents
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import Source
+from holdfast.profiles.subject import about
+from holdfast.runner.profile_trial import _try_site
+from holdfast.runner.subjects import for_every_subject, subject_of
+from support.tests.journeys.lab import API, FORMS, Lab, changed
+from support.tests.observer.test_packages import alone
+
+ASK = """
+import asyncio, json, sys
+from observer_agent import server, queries
+told = asyncio.run(queries.ask(json.loads(sys.argv[1])))
+print(told["step"], told["values"]["order"], told["came"])
+"""
+STORE = {"statefulset": "db", "account": {"secret": "a/b"}}
+
+
+@pytest.mark.parametrize("actions", [API, FORMS])
+def test_the_agent_needs_only_its_config_map(lab: Lab, tmp_path: Path, actions: dict[str, Any]) -> None:
+    system = lab.scenario(actions).world.installation
+    customer = Customer(system, system.profile.site.actions)
+    made = customer.script()
+    for sentence in ("signs in", "orders 2 rings", "sees the order"):
+        made.add(script.said_in(customer.actions, sentence))
+    question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.told(made.steps)})
+    assert alone(agents.WORKLOAD, tmp_path / "observer_agent", "-c", ASK, question) == "-1 1"
+
+
+def test_that_config_map_leaves_room_below_the_limit_of_kubernetes() -> None:
+    *_, config_map, _ = agents.WORKLOAD._objects(Source())
+    assert len(json.dumps(config_map)) < 0.75 * 2**20
+
+
+def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
+    journey = {"first": ["signs in", "orders 1 ring"], "again": "sees the order"}
+    system: Any = lab.scenario(API, journey=journey).world.installation
+    wrong, told = _try_site(system)
+    assert (wrong, told.partition("; ")[2]) == ([], "secret:clerk/password can be read; a customer signs in")
+    assert lab.shop.lines("POST") == ["POST /api/login"]
+    stale = changed(API, "signs in", json={"user": "clerk", "password": "{secret:clerk/former}"})
+    system = lab.scenario(stale, journey=journey).world.installation
+    (difference,), _ = _try_site(system)
+    assert difference.startswith("its journey cannot begin")
+    assert difference.endswith('status 401: {"error": "[redacted] is wrong"}')
+
+
+def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
+    uses = {"shop": ["orders", "sessions", "orders"], "office": ["users"], "flyer": []}
+    web = {name: {"url": f"http://{name}", "uses": used} for name, used in uses.items()}
+    stores = {"postgres": {"orders": STORE, "users": STORE}, "redis": {"sessions": {"statefulset": "redis"}}}
+    profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
+    feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
+    found = for_every_subject([feature], {"team": profile})
+    crashes = [next(step.name for step in one.walk_scenarios()[0].steps if step.step_type == "when") for one in found]
+    assert list(zip((subject_of(one).entry for one in found), crashes, strict=True)) == [
+        ("shop", 'the database "orders" that it uses crashes'),
+        ("shop", 'the cache "sessions" that it uses crashes'),
+        ("office", 'the database "users" that it uses crashes'),
+        ("flyer", "the database or cache that it uses crashes"),
+    ]
+    assert [name for name in uses if about(profile, name).lacking("web.uses")] == ["flyer"]
+    assert len({one.name for one in found}) == len(found)

@@ -1,0 +1,342 @@
+"""A journey as traffic, and its ledger: no false loss on a sound shop, and every defect of a broken one."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable
+from math import inf
+from typing import Any
+from unittest.mock import patch
+
+import pytest
+
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.checks.web import read_back
+from holdfast.scenario.fault_injection import Injector
+from holdfast.verdicts.ledger import LedgerVerdict
+from support.tests.controls.control import fake
+from support.tests.journeys.closed_loop import IN_FLIGHT
+from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
+from support.tests.journeys.shop import Asked, Told, moved
+
+BY_NUMBER = changed(API, "sees the order", get="/api/orders/{order}", expect={"json": {"$.quantity": "{pieces}"}})
+IN_A_LIST = changed(FORMS, "sees the order", get="/orders", expect=None, follow=True)
+BY_HEADER = {
+    name: one | ({"then_send": {}} if name == "signs in" else {"headers": {"X-Key": "{token}"}})
+    for name, one in API.items()
+}
+KINDS = {"token": API, "forms": FORMS, "number": BY_NUMBER, "list": IN_A_LIST, "header": BY_HEADER}
+
+
+def going(lab: Lab, actions: dict[str, Any], again: str = "orders 2 rings", first: str = "signs in") -> Scenario:
+    scenario = lab.scenario(actions)
+    if first:
+        scenario.does("a customer", first)
+    scenario.repeats("the customer", again)
+    scenario.served()
+    return scenario
+
+
+def wrong(seen: LedgerVerdict) -> dict[str, list[str]]:
+    found = {"lost": seen.lost, "doubled": seen.duplicates, "altered": seen.altered, "phantom": seen.phantom}
+    return {name: list(some) for name, some in found.items() if some}
+
+
+def of(lab: Lab, attempt: int) -> list[dict[str, Any]]:
+    return [one for one in lab.shop.orders if one["reference"][10:16] == f"{attempt:06d}"]
+
+
+def meanwhile(lab: Lab, scenario: Scenario, hook: Callable[[Asked], Told | None]) -> None:
+    """For a few attempts, and then all is well again."""
+    sound, lab.shop.hook = lab.shop.hook, hook
+    scenario.tried(3)
+    lab.shop.hook = sound
+    scenario.served(3)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("in_the_loop", [False, True])
+def test_a_sound_shop_is_clean_and_a_loss_is_found_even_after_sessions_have_ended(
+    lab: Lab, kind: str, *, in_the_loop: bool
+) -> None:
+    scenario = going(lab, KINDS[kind], *(("signs in and orders 2 rings", "") if in_the_loop else ()))
+    seen = scenario.ledger()
+    assert (wrong(seen), scenario.errors(), seen.confirmed) == ({}, set(), len(lab.shop.orders) - 1)
+    assert len(lab.shop.lines("POST /api/login") + lab.shop.lines("POST /login/")) == 1 + in_the_loop * seen.confirmed
+    lab.shop.orders.remove(*of(lab, 2))
+    lab.shop.sessions.clear()
+    assert wrong(scenario.ledger()) == {"lost": ["writes-000002"]}
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_attempts_do_not_pile_up_before_a_shop_that_is_slower_than_their_rate(lab: Lab) -> None:
+    scenario = going(lab, API)
+    meanwhile(lab, scenario, lambda _: time.sleep(0.1))
+    attempts = scenario.world.traffic.stop().attempts()
+    assert max(sum(other.start <= one.start < other.end for other in attempts) for one in attempts) <= IN_FLIGHT
+    assert scenario.errors() == set()
+
+
+@pytest.mark.parametrize("kind", ["token", "forms", "list"])
+def test_a_second_copy_is_found(lab: Lab, kind: str) -> None:
+    scenario = going(lab, KINDS[kind])
+    scenario.ledger()
+    lab.shop.orders += of(lab, 1)
+    assert wrong(scenario.ledger()) == {"doubled": ["writes-000001"]}
+
+
+@pytest.mark.parametrize("kind", ["token", "number"])
+def test_an_altered_record_is_found(lab: Lab, kind: str) -> None:
+    scenario = going(lab, KINDS[kind])
+    scenario.ledger()
+    of(lab, 1)[0]["quantity"] = 3
+    assert wrong(scenario.ledger()) == {"altered": ["writes-000001"]}
+
+
+def test_a_number_that_was_given_again_does_not_hide_a_loss(lab: Lab) -> None:
+    scenario = going(lab, BY_NUMBER)
+    scenario.ledger()
+    of(lab, 1)[0]["reference"] = "of a later order"
+    assert wrong(scenario.ledger()) == {"lost": ["writes-000001"]}
+
+
+@pytest.mark.parametrize(("kind", "remarked"), [("token", False), ("number", True)])
+def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: str, *, remarked: bool) -> None:
+    scenario = going(lab, KINDS[kind])
+    scenario.served()
+    world, traffic = scenario.world, scenario.world.traffic
+    traffic.needed_writes = 3
+    world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
+    with patch.object(read_back, "attach_caveat") as told:
+        read_back.demand_all_there(world)
+    assert any("A second copy" in one.args[0] for one in told.call_args_list) is remarked
+    lab.shop.orders.remove(*of(lab, 1))
+    with pytest.raises(Broken, match="acknowledged writes are missing: 1") as red:
+        read_back.demand_all_there(world)
+    first, seen, where, *_ = str(red.value).splitlines()
+    assert "things were confirmed to customers, and 1 is missing. Lost writes were confirmed: 1 before the" in first
+    assert re.search(r"writes-000001 was answered.* with status 201: \{", seen)
+    assert traffic.lost == {("writes", 1)}
+    assert re.fullmatch(r"Look at: +writes-000001 is hf[0-9a-f]{8}000001\d{3}", where)
+
+
+def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> None:
+    scenario = going(lab, API)
+    scenario.served()
+    world = scenario.world
+    world.traffic.needed_writes = 3
+    world.traffic.stop()
+    with pytest.raises(Unknown, match="nothing was broken yet"):
+        read_back.demand_all_there(world)
+    nothing: Any = None
+    world.things.put(Injector(world, nothing, nothing, {}, {}, struck=True))
+    read_back.demand_all_there(world)
+    lab.shop.orders.remove(*of(lab, 1))
+    with pytest.raises(Broken, match="1 is missing"):
+        read_back.demand_all_there(world)
+
+
+@pytest.mark.parametrize("status", [0, 409, 503])
+@pytest.mark.parametrize("stored", [False, True])
+def test_only_a_refused_write_that_is_there_is_a_phantom(lab: Lab, status: int, *, stored: bool) -> None:
+    scenario, hit = going(lab, API), []
+
+    def fails(asked: Asked) -> Told:
+        hit.append(stored and lab.shop.answer(asked))
+        return Told(status)
+
+    meanwhile(lab, scenario, fails)
+    seen = scenario.ledger()
+    phantoms, unknown = (len(hit) * stored, 0) if status == 409 else (0, len(hit))
+    assert (wrong(seen).keys() - {"phantom"}, len(seen.phantom)) == (set(), phantoms)
+    assert (seen.unknown_stored, seen.unknown_absent) == ((unknown, 0) if stored else (0, unknown))
+    assert len(scenario.errors()) == 1
+
+
+def test_a_write_that_was_confirmed_counts_although_a_later_step_failed(lab: Lab) -> None:
+    scenario, lost = going(lab, API, "orders 2 rings and sees the order"), []
+
+    def forgets(asked: Asked) -> Told | None:
+        lost.extend([asked] * (asked.method == "POST"))
+        return Told(201, {"id": 0}) if asked.method == "POST" else None
+
+    meanwhile(lab, scenario, forgets)
+    assert len(scenario.ledger().lost) == len(lost) > 0
+    assert scenario.errors() == {"sees the order: nothing there; status 200: []"}
+
+
+def test_each_row_of_a_table_is_a_write_of_its_own(lab: Lab) -> None:
+    scenario = lab.scenario({**API, "orders": {"steps": ["orders {n} rings"], "values": {"n": 1}}})
+    scenario.does("Ann", "signs in")
+    scenario.repeats("Ann", "orders", ["n"], ["1"], ["2"])
+    scenario.served()
+    assert wrong(scenario.ledger()) == {}
+    lab.shop.orders.remove(next(one for one in of(lab, 3) if one["quantity"] == 2))
+    assert wrong(scenario.ledger()) == {"lost": ["writes-2-000003"]}
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def paying(lab: Lab, **expect: Any) -> dict[str, Any]:
+    """Orders are paid for under the same {id}."""
+
+    def pays(asked: Asked) -> Told | None:
+        if asked.path != "/pay":
+            return None
+        next(one for one in lab.shop.orders if one["reference"] == asked.json)["paid"] = True
+        return Told()
+
+    lab.shop.hook = pays
+    actions = {**API, "pays": {"post": "/pay", "json": "{id}", "confirmed_by": "sees the payment"}}
+    return actions | {"sees the payment": {"get": "/api/orders/{id}", "expect": expect}}
+
+
+def test_a_second_write_to_one_record_is_not_taken_for_the_first(lab: Lab) -> None:
+    scenario = going(lab, paying(lab, json={"$.paid": True}), "orders 2 rings and pays")
+    pays = lab.shop.hook
+    meanwhile(lab, scenario, lambda asked: Told(402) if asked.path == "/pay" else pays(asked))
+    assert wrong(scenario.ledger()) == {}
+    del of(lab, 1)[0]["paid"]
+    assert wrong(scenario.ledger()) == {"lost": ["writes-2-000001"]}
+    lab.shop.orders += of(lab, 2)
+    assert wrong(scenario.ledger())["doubled"] == ["writes-000002"]
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_a_reading_action_that_cannot_see_the_second_write_is_refused(lab: Lab) -> None:
+    with pytest.raises(Unknown, match='"sees the payment" shows it as often as'):
+        going(lab, paying(lab), "orders 2 rings and pays")
+
+
+@pytest.mark.parametrize("reading", [{"get": "/"}, {"get": "/echo?q={id}", "expect": {"contains": "{id}"}}])
+def test_a_reading_action_that_sees_anything_is_refused(lab: Lab, reading: dict[str, Any]) -> None:
+    lab.shop.hook = lambda asked: Told(200, f"Nothing about {asked.query['q']}") if asked.path == "/echo" else None
+    with pytest.raises(Unknown, match="as often as a name that was never written"):
+        going(lab, {**API, "sees the order": reading})
+
+
+@pytest.mark.parametrize("in_the_loop", [False, True])
+def test_a_message_about_a_record_does_not_stand_for_it(lab: Lab, *, in_the_loop: bool) -> None:
+    messages: dict[str, list[str]] = {}
+
+    def flashes(asked: Asked) -> Told:
+        told, mine = lab.shop.answer(asked), messages.setdefault(asked.cookies.get("visit", ""), [])
+        if asked.line == "POST /orders/new":
+            mine.append(f"{asked.form['reference'][0]} was added")
+        return Told(200, f"{messages.pop(asked.cookies['visit'])}{told.body}") if asked.path == "/orders" else told
+
+    lab.shop.hook = flashes
+    scenario = going(lab, IN_A_LIST, "signs in and " * in_the_loop + "orders 2 rings")
+    scenario.world.traffic.stop()
+    lab.shop.orders.remove(*of(lab, 2))
+    assert wrong(scenario.ledger()) == {"lost": ["writes-000002"]}
+
+
+def test_the_cart_of_a_guest_is_read_with_the_cookie_that_came_with_it(lab: Lab) -> None:
+    carts: dict[str, str] = {}
+
+    def cart(asked: Asked) -> Told:
+        if asked.method == "GET":
+            return Told(200, [carts.get(asked.cookies.get("cart", ""))])
+        carts[name := f"c{len(carts)}"] = asked.json
+        return Told(200, "", [("Set-Cookie", f"cart={name}")])
+
+    lab.shop.hook = cart
+    actions = {"adds": {"post": "/cart", "json": "{id}", "confirmed_by": "looks"}, "looks": {"get": "/cart"}}
+    scenario = going(lab, actions, "adds", "")
+    assert wrong(scenario.ledger()) == {}
+    del carts["c2"]
+    assert len(scenario.ledger().lost) == 1
+
+
+def test_a_list_for_everybody_is_not_fetched_for_each_guest(lab: Lab) -> None:
+    def sticky(asked: Asked) -> Told:
+        told = lab.shop.answer(asked)
+        return Told(told.status, told.body, [("Set-Cookie", f"route={len(lab.shop.asked)}")])
+
+    lab.shop.public, lab.shop.hook = True, sticky
+    scenario = going(lab, changed(API, "sees the order", get="/api/orders", expect=None), first="")
+    before = len(lab.shop.lines("GET"))
+    assert wrong(scenario.ledger()) == {}
+    assert len(lab.shop.lines("GET")) - before == 2
+
+
+@pytest.mark.parametrize(("kind", "way_back"), [("token", True), ("header", True), ("forms", True), ("list", False)])
+def test_a_customer_whose_session_has_ended_signs_in_again(lab: Lab, kind: str, *, way_back: bool) -> None:
+    scenario, lab.shop.way_back = going(lab, KINDS[kind]), way_back
+    lab.shop.sessions.clear()
+    scenario.served()
+    assert scenario.errors()
+    assert list(filter(None, lab.shop.sessions.values())) == ["clerk"]
+    assert wrong(scenario.ledger()) == {}
+
+
+def test_a_sign_in_whose_token_an_earlier_sentence_has_got_is_done_again(lab: Lab) -> None:
+    form = {**FORMS["signs in"]["form"], "csrf": "{csrf}"}
+    actions = {**FORMS, "signs in": {"post": "/login/", "form": form, "expect": {"status": 302}}}
+    scenario = lab.scenario({**actions, "looks": {"get": "/login/", "keep": {"csrf": {"field": "csrf"}}}})
+    scenario.does("Ann", "looks")
+    scenario.does("Ann", "signs in and orders 1 ring")
+    lab.shop.sessions.clear()
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_a_redirect_to_the_sign_in_confirms_no_write(lab: Lab) -> None:
+    actions = changed(FORMS, "cancels the order", delete="/api/orders/{id}")
+    scenario = going(lab, changed(actions, ORDERS, expect={"status": 302}, keep=None))
+    sent_away = moved("/login/?next=/orders/new")
+    meanwhile(lab, scenario, lambda asked: sent_away if asked.line == "POST /orders/new" else None)
+    assert wrong(scenario.ledger()) == {}
+    assert scenario.errors() == {"orders 2 rings: status 302, a redirect to /login/"}
+
+
+@pytest.mark.parametrize("kind", ["token", "list"])
+def test_records_that_cannot_be_read_for_want_of_a_sign_in_are_not_called_lost(lab: Lab, kind: str) -> None:
+    scenario, lab.shop.way_back = going(lab, KINDS[kind]), False
+    scenario.ledger()
+    lab.shop.sessions.clear()
+    lab.shop.pages = dict.fromkeys(("POST /api/login", "POST /login/"), Told(403))
+    with pytest.raises(Unknown, match=r"could not be read.*no new sign-in"):
+        scenario.ledger()
+
+
+def test_a_page_that_redirects_for_a_missing_record_tells_a_loss(lab: Lab) -> None:
+    lab.shop.hook = lambda asked: moved("/") if asked.method == "GET" and lab.shop.answer(asked).status == 404 else None
+    scenario = going(lab, BY_NUMBER)
+    scenario.ledger()
+    lab.shop.orders.remove(*of(lab, 1))
+    assert wrong(scenario.ledger()) == {"lost": ["writes-000001"]}
+
+
+@pytest.mark.parametrize("limited", ["POST", "GET"])
+def test_a_rate_limit_is_no_outage_and_hides_no_write(lab: Lab, limited: str) -> None:
+    scenario, refused = going(lab, API, "orders 2 rings and sees the order"), list[Asked]()
+
+    def limits(asked: Asked) -> Told | None:
+        refused.extend([asked] * (asked.method == limited and len(refused) < 2))
+        return Told(429) if refused and refused[-1] is asked else None
+
+    lab.shop.hook = limits
+    scenario.served()
+    seen = scenario.ledger()
+    assert (len(refused), scenario.errors(), wrong(seen), seen.confirmed) == (2, set(), {}, len(lab.shop.orders) - 1)
+    assert bool(scenario.world.traffic.rate_limit()) is (limited == "POST")
+
+
+def test_a_journey_that_only_reads_has_no_ledger_and_is_the_only_traffic(lab: Lab) -> None:
+    scenario = going(lab, API, "sees the order", "signs in and orders 2 rings")
+    with pytest.raises(Unknown, match="has its traffic already"):
+        scenario.repeats("the customer", "orders 1 ring")
+    with pytest.raises(Unknown, match="an action needs `confirmed_by`"):
+        scenario.ledger()
+    assert scenario.errors() == set()
+
+
+def test_the_journey_of_the_profile_also_goes_through_each_entrance(lab: Lab) -> None:
+    scenario = lab.scenario(API, journey={"first": "signs in", "again": "orders 1 ring"})
+    traffic = scenario.comes("writing")
+    traffic.look_through({"one": f"127.0.0.1:{lab.shop.port}"})
+    traffic.others[0].wait_confirmed(1, "through-one", 30)
+    seen = scenario.ledger()
+    assert (wrong(seen), seen.confirmed) == ({}, len({one["reference"] for one in lab.shop.orders}) - 1)
+    assert (scenario.ends(), lab.shop.orders) == ([], [])

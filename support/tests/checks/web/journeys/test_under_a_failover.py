@@ -1,0 +1,97 @@
+"""A failover of PostgreSQL is judged by a journey alone, which has no writer of holdfast's own beside it."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Broken
+from holdfast.report.caveats import read_caveats
+from holdfast.report.outages import Outage, read_failures
+from holdfast.report.summary import summary
+from holdfast.report.verdict import Verdict
+from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.gaps import gaps
+from holdfast_examples.jewelry_shop.binding.customers import SALES
+from support.tests.controls.control import fake
+from support.tests.controls.customers import attempts, failover
+from support.tests.controls.world import ControlWorld
+
+LIMIT_S = 30.0
+
+
+def after(away: float) -> tuple[PostgresFailover, Any]:
+    """The incident and its store."""
+    made = failover([replace(one, answered_by="", timeline="") for one in attempts(SALES, away)])
+    world: Any = ControlWorld()
+    made.world, store = world, world.installation.database
+    store.unsettled.return_value = ["db-1 is not ready"]
+    assert not made.traffic.writes_directly
+    return made, store
+
+
+@pytest.mark.parametrize(("away", "kind"), [(5.0, "kept"), (40.0, "broken")])
+def test_the_journey_s_downtime_decides(away: float, kind: str) -> None:
+    made, _ = after(away)
+    assert made.decide(made.measure(SALES), LIMIT_S).kind == kind
+
+
+def test_causes_and_figures_need_no_direct_writes() -> None:
+    made, _ = after(40.0)
+    assert "db-1 is not ready" in made.explain(made.measure(SALES), LIMIT_S)
+    names = [figure[0] for figure in made.figures(LIMIT_S)]
+    assert (names[0], "direct writes interrupted" in names) == ("led before", False)
+
+
+def test_another_member_must_have_taken_over() -> None:
+    made, store = after(5.0)
+    store.leadership.return_value = fake(leader=fake(name="another"))
+    made.demand_promotion(LIMIT_S, "No other database took over")
+    store.leadership.return_value = fake(leader=made.leader)
+    with pytest.raises(Broken, match="no other member took over"):
+        made.demand_promotion(LIMIT_S, "No other database took over")
+
+
+def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after_the_return(tmp_path: Path) -> None:
+    def attached(name: str, body: object) -> list[dict[str, str]]:
+        (tmp_path / f"{name}.json").write_text(json.dumps(body))
+        return [{"name": name, "source": f"{name}.json", "type": "application/json"}]
+
+    since = asdict(Outage("journeys", 0.0, 9.0, LIMIT_S, 300, after="the cache was back"))
+    steps = [
+        {"name": "When it crashes", "status": "passed"},
+        {"name": "Then all is well", "status": "passed", "attachments": attached("How long customers waited", since)},
+    ]
+    whole = attached("When customers were not served", [asdict(Outage("journeys", 8.0, 12.0, None, 300))])
+    told = {
+        "name": "x",
+        "status": "passed",
+        "historyId": "x",
+        "start": 1,
+        "stop": 2,
+        "steps": steps,
+        "attachments": whole,
+    }
+    (tmp_path / "x-result.json").write_text(json.dumps(told))
+    found = [(one.what, one.outage.most) for one in read_failures(tmp_path)]
+    assert found == [("it crashes (after the cache was back)", 9.0), ("it crashes", 12.0)]
+
+
+def test_a_request_that_hangs_until_the_end_does_not_make_two_outages_of_one() -> None:
+    ends = {second: ("fail", second + 0.1) for second in range(2, 18)} | {10: ("ok", 18.5)}
+    made = [Attempt("w", at, at, at, ends.get(at, ("", at + 0.1))[1], ends.get(at, ("ok",))[0]) for at in range(25)]
+    assert [(one.lower, one.upper) for one in gaps(made, 1.5) if one.lower] == [pytest.approx((16.0, 17.1))]
+
+
+def test_a_caveat_of_a_green_check_is_in_the_summary(tmp_path: Path) -> None:
+    (tmp_path / "a.json").write_text(json.dumps("Doubles were not seen."))
+    step = {"name": "Then all is there", "attachments": [{"name": "Caveat", "source": "a.json"}] * 2}
+    told = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}
+    (tmp_path / "x-result.json").write_text(json.dumps(told))
+    conclusion_text = summary(Verdict([]), [], [], read_caveats(tmp_path))
+    assert conclusion_text.count("- Mind: Doubles were not seen.") == 1

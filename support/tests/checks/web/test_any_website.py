@@ -1,0 +1,351 @@
+"""A profile that names nothing but a website goes through: who serves it, how it is reached, what is done to it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.limits import Limits
+from holdfast.base.settings import settings_from
+from holdfast.base.waiting import Unknown
+from holdfast.checks import nodes
+from holdfast.checks.web import generic_system, ingress_nodes
+from holdfast.checks.web.visitors import wrong_with
+from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.faults.scripts import PROCESS_1
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.observer import HttpAnswer
+from holdfast.profiles import load_profile
+from holdfast.profiles.live import completed
+from holdfast.runner.installations import installation_for
+from holdfast.runner.needs import Needs
+from holdfast.runner.tags import find
+from holdfast.runner.vocabulary import all_victims
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.victim import Victim
+from holdfast.scenario.world import World
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
+from support.tests.fakes.notes_fake import PAGE, Notes
+from support.tests.profiles.test_settings import written
+
+SPACE = "home"
+PROFILE = """
+promises: [web, hello-dd]
+cluster: {namespace: home}
+workloads:
+  server: {deployment: notes, replicas: 2, port: 8000}
+  front: {deployment: front, replicas: 2, port: 80}
+  other: {deployment: other, replicas: 2}
+web:
+  shop: {url: "http://shop.example.org", workloads: [other]}
+  notes: {url: "http://notes:8000", contains: Notes, workloads: [front, server]}
+own: {failure_token: a/b}
+"""
+VICTIMS: Mapping[str, Victim] = {one.name: one for one in all_victims()}
+
+
+class Home(FakeCluster):
+    """Two instances of each workload on two machines; one that is deleted is replaced at once."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.put("namespaces", {"metadata": {"name": "kube-system"}})
+        self.put("namespaces", {"metadata": {"name": SPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
+        for number, name in enumerate(("one", "two", "three")):
+            self.put("nodes", machine(name, control_plane=not number))
+        for number, name in enumerate(("notes", "front", "other")):
+            self._deploy(name, f"10.0.{number}")
+
+    def _deploy(self, name: str, network: str) -> None:
+        labels = {"app": name}
+        helper = {"name": "helper", "ports": [{"containerPort": 9}]}
+        server = {"name": "server", "ports": [{"containerPort": 8000}], "readinessProbe": {}}
+        template = {"metadata": {}, "spec": {"containers": [helper, server]}}
+        spec = {"replicas": 2, "selector": {"matchLabels": labels}, "template": template}
+        counts = dict.fromkeys(("replicas", "readyReplicas", "updatedReplicas", "availableReplicas"), 2)
+        progress = {"type": "Progressing", "reason": "NewReplicaSetAvailable"}
+        body = {"metadata": {"name": name}, "spec": spec, "status": {**counts, "conditions": [progress]}}
+        body["metadata"]["generation"], body["status"]["observedGeneration"] = 1, 1  # type: ignore[index]
+        self.put("deployments", body, SPACE)
+        owner = {"kind": "Deployment", "name": name}
+        self.put("replicasets", {"metadata": {"name": name, "labels": labels, "ownerReferences": [owner]}}, SPACE)
+        service = {"selector": labels, "ports": [{"port": 8000}]}
+        self.put("services", {"metadata": {"name": name}, "spec": service}, SPACE)
+        endpoints = []
+        for number, node in enumerate(("two", "three")):
+            pod = ready_pod(f"{name}-{number}", container="server", owner="ReplicaSet")
+            pod["metadata"] |= {"labels": labels, "ownerReferences": [{"kind": "ReplicaSet", "name": name}]}
+            pod["status"]["podIP"], pod["spec"] = f"{network}.{number}", {"nodeName": node, "containers": []}
+            self.put("pods", pod, SPACE)
+            endpoints.append({"addresses": [f"{network}.{number}"], "conditions": {"ready": True}})
+        metadata = {"name": f"{name}-x", "labels": {"kubernetes.io/service-name": name}}
+        self.put("endpointslices", {"metadata": metadata, "ports": [{"port": 8000}], "endpoints": endpoints}, SPACE)
+
+    def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
+        body = self.get(kind, name, namespace)
+        super().delete(kind, name, namespace, grace=grace)
+        if kind == "pods":
+            del body["metadata"]["uid"]
+            self.put(kind, body, namespace)
+
+    def evict(self, pod: str, namespace: str) -> None:
+        body = self.get("pods", pod, namespace)
+        super().evict(pod, namespace)
+        del body["metadata"]["uid"]
+        self.put("pods", body, namespace)
+
+
+@pytest.fixture
+def home() -> Home:
+    return Home()
+
+
+@pytest.fixture
+def world(tmp_path: Path, home: Home) -> World:
+    """A scenario about the notes."""
+    return world_of(tmp_path, home, PROFILE)
+
+
+def world_of(tmp_path: Path, home: Home, text: str) -> World:
+    runner, notes = FaultRunner(home.as_cluster(), Guards(home.as_cluster(), "run"), "run"), Notes()
+    suite: Any = fake(
+        profile=completed(load_profile(written(tmp_path, text)), home.as_cluster()),
+        cluster=home,
+        run="run",
+        settings=settings_from({}),
+        limits=Limits(at_rest=0.3),
+        observer=lambda: notes,
+        faults=lambda: fake(runner=runner),
+        check_lease=lambda: None,
+    )
+    made = World(suite, "notes", "notes")
+    made.installation = installation_for(made)
+    return made
+
+
+class Run:
+    """Customers of whom nothing is asked but moments."""
+
+    def __init__(self) -> None:
+        self.marks: dict[str, float] = {}
+
+    def mark(self, name: str) -> float:
+        return self.marks.setdefault(name, 1.0)
+
+
+def watch(world: World) -> None:
+    """Customers who have been there for long."""
+    world.traffic = fake(run=Run(), others=[], warm_up=lambda _: None, thicken=lambda: None, needed_in_release=3000)
+
+
+def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platform_is(world: World) -> None:
+    system = world.installation
+    assert isinstance(system, generic_system.GenericSystem)
+    assert (system.profile.site.host, system.serving, system.application) == (
+        "notes:8000",
+        ["front", "server"],
+        "server",
+    )
+    assert system.profile.entry("server").container == "server", "the one with its port, not the helper before it"
+    assert len(system.profile.entries) == 3
+
+
+@pytest.mark.parametrize(
+    ("change", "asked"),
+    [
+        ("notes:8000", "http://notes.home:8000/"),
+        ("10.1.2.3:30080", "http://10.1.2.3:30080/"),
+        ("notes.example.org", "http://notes.example.org/"),
+        ('notes.example.org", address: "10.9.9.9', "http://10.9.9.9/"),
+    ],
+)
+def test_a_website_is_reached_as_its_customers_reach_it(tmp_path: Path, home: Home, change: str, asked: str) -> None:
+    made = world_of(tmp_path, home, PROFILE.replace("notes:8000", change))
+    visits = ingress_nodes.visit(made.installation)
+    assert visits.trouble(2) == []
+    seen: Any = made.installation.observer
+    assert seen.asked[0] == ("GET", asked, change.partition('"')[0])
+    assert seen.asked[1][1] == f"{asked}start", "the page to which the first one leads"
+
+
+def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: Home) -> None:
+    for number, name in enumerate(("one", "two")):
+        home.objects["nodes", None, name]["status"]["addresses"] = [
+            {"type": "InternalIP", "address": f"10.5.0.{number}"}
+        ]
+        spec = {"nodeName": name, "containers": [{"ports": [{"hostPort": 80}]}]}
+        home.put("pods", ready_pod(f"any-controller-{name}") | {"spec": spec}, "projectcontour")
+    made = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
+    seen: Any = made.installation.observer
+    seen.broken = lambda url: "10.5.0.1" in url
+    told = ingress_nodes.visit(made.installation).trouble(2)
+    assert len(told) == 1
+    assert told[0].startswith("through two: / was answered 503")
+
+
+def test_why_nobody_is_served_stands_first(world: World) -> None:
+    seen: Any = world.installation.observer
+    seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
+    told = ingress_nodes.visit(world.installation).trouble(2)
+    assert told[0] == "notes leads to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
+    assert told[1].startswith("through the Service notes: ")
+
+
+def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_service_is_named(
+    world: World, home: Home
+) -> None:
+    stranger = {"addresses": ["10.0.0.9"], "targetRef": {"name": "maintenance"}}
+    home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
+    seen: Any = world.installation.observer
+    seen.broken = lambda _: len(seen.asked) == 41
+    told = ingress_nodes.visit(world.installation).trouble(2)
+    assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
+
+
+@pytest.mark.parametrize(
+    ("selected", "rules", "named"),
+    [
+        ("front", [], True),
+        ("front", [{"from": [{"podSelector": {}}]}], True),
+        ("front", [{"from": [{"namespaceSelector": {}}]}], False),
+        ("front", [{}], False),
+        ("other", [], False),
+    ],
+)
+def test_a_network_policy_is_named_only_if_it_shuts_customers_out(
+    world: World, home: Home, selected: str, rules: list[Any], named: bool
+) -> None:
+    spec = {"podSelector": {"matchLabels": {"app": selected}}, "ingress": rules}  # not on the observer's way
+    home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
+    seen: Any = world.installation.observer
+    seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
+    told = ingress_nodes.visit(world.installation).trouble(2)
+    assert (told[0] == "the NetworkPolicy lock admits nothing from other namespaces to the front") is named
+
+
+def test_an_error_page_is_no_page(world: World) -> None:
+    site = world.installation.profile.site
+    page = ingress_nodes.visit(world.installation).pages["the Service notes"]
+    assert (page.text, page.path) == (PAGE, "/start")
+    other = site.model_copy(update={"contains": "Recipes"})
+    assert wrong_with(page, other) == '/start is a page without "Recipes"'
+    circling = replace(page, status=302, headers={"location": "/start?key=secret"})
+    assert wrong_with(circling, site).startswith("/start redirects to /start: ")
+
+
+def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
+    home.objects["services", SPACE, "notes"]["spec"]["selector"] = {"app": "fornt"}
+    home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
+    seen: Any = world.installation.observer
+    seen.broken = lambda _: True
+    told = ingress_nodes.visit(world.installation).trouble(2)
+    assert told[0] == "notes has no endpoints: no pod has the labels of its selector, app=fornt"
+
+
+def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
+    watch(world)
+    VICTIMS["an instance of the website"].lose(world, "is shut down")
+    assert [one for one in home.mutations if one.startswith("delete pods")] == [
+        "delete pods front-0",
+        "delete pods notes-0",
+    ]
+    assert world.things.get(replacement.Deletion).part == "server"
+
+
+def test_maintenance_asks_for_two_instances_of_whatever_serves_the_website(world: World, home: Home) -> None:
+    home.kept = {"front-1": 429, "notes-1": 429}
+    home.put("poddisruptionbudgets", {"metadata": {"name": "all"}, "spec": {"selector": {}}}, SPACE)
+    watch(world)
+    seen = replacement.ask_for_two_of_each(world)
+    assert seen.parts == ["front", "server"]
+    assert replacement.one_at_a_time().matches(seen)
+    with pytest.raises(Unknown, match="no workload has two pods"):
+        replacement.one_at_a_time().matches(replacement.Maintenance([], []))
+
+
+def test_a_release_makes_everything_anew_that_serves_the_website(world: World, home: Home) -> None:
+    watch(world)
+    story = rollout.release(world)
+    changed = [one["spec"]["template"] for one in home.list("deployments", SPACE)]
+    assert [one["metadata"].get("annotations") for one in changed] == [{"holdfast.dev/released": "run"}] * 2 + [None]
+    assert story.part == "front"
+
+
+@pytest.mark.parametrize("doing", [replacement.ask_for_two_of_each, rollout.release, replacement.begin_to_count])
+def test_customers_are_counted_when_everything_else_before_the_fault_is_done(world: World, doing: Any) -> None:
+    looked: list[bool] = []
+    watch(world)
+    world.traffic.warm_up = lambda _: looked.append(bool(world.things.find(Injector)))  # type: ignore[assignment,method-assign]
+    doing(world)
+    assert looked[0], "who is turned away during the look at everything would be booked on the fault"
+
+
+def test_who_receives_requests_is_known_without_a_service_in_the_profile(world: World) -> None:
+    assert hung_instance.in_service(world.installation) == {"10.0.0.0", "10.0.0.1"}
+
+
+NOTHING: Any = None
+CUT = ["no answer: the line was cut"]
+
+
+@pytest.mark.parametrize(
+    ("answer", "told"),
+    [
+        (ExecResult("7\n8\n", "", 0), ""),
+        (ExecResult("", "", PROCESS_1), "process 1 of home/notes-0 does the work itself"),
+        (ExecResult("", "no sh", 127), "the image of home/notes-0 lacks a shell, awk, grep or sort"),
+    ],
+)
+def test_a_server_that_is_process_1_is_not_frozen(world: World, home: Home, answer: ExecResult, told: str) -> None:
+    home.answer = lambda *_: answer
+    tag, profile = find("needs.freezing"), world.installation.profile
+    assert tag
+    lacking = Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])
+    assert lacking.startswith(told)
+    assert bool(lacking) == bool(told)
+
+
+def test_growth_is_promised_only_where_something_of_the_website_grows(tmp_path: Path, home: Home) -> None:
+    scaler = "autoscaler: {name: notes, min: 2, max: 4, cpu_percent: 80}"
+    tag = find("needs.growth")
+    assert tag
+    for old, there in (("deployment: other", False), ("deployment: notes", True)):
+        text = PROFILE.replace(f"{old}, replicas: 2", f"{old}, {scaler}")
+        profile = world_of(tmp_path, home, text).installation.profile
+        assert bool(Needs(home.as_cluster(), ExistingProvider([], ""), profile).lacking([tag])) != there
+
+
+@pytest.mark.parametrize("node_faults", [object(), None])
+def test_a_machine_is_taken_that_carries_an_instance_of_the_website(world: World, node_faults: Any) -> None:
+    world.suite.platform = fake(node_faults=node_faults)
+    nodes.LOADS["an instance of the website"](world)
+    machine = world.things.get(nodes.Node)
+    assert (machine.name, machine.lacking, list(machine.pods)) == ("three", [], ["front", "server"])
+
+
+def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> None:
+    lost = nodes.LostNode(world, fake(), None, nodes.Node("two", {}), entrances=[])
+    before = world.installation.parts.ready_pods("server")
+    lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
+    assert lost.explain(NOTHING, 60) == ["every pod was on the lost node: server"]
+    assert lost.other_ways([], 60) == ()
+
+
+def test_a_readiness_check_that_cannot_notice_a_hanging_instance_is_the_cause(world: World, home: Home) -> None:
+    pod = world.installation.parts.pods("server")[0]
+
+    def told(**check: object) -> str:
+        home.objects["pods", SPACE, pod.name]["spec"]["containers"] = [{"name": "server", **check}]
+        return "".join(hung_instance._blind_check(world.installation, pod))
+
+    assert told() == "it has no readiness probe"
+    assert "is a tcpSocket" in told(readinessProbe={"tcpSocket": {"port": 8000}})
+    assert told(readinessProbe={"httpGet": {"port": 8000}}) == ""

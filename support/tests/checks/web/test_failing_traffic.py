@@ -1,0 +1,261 @@
+"""No fault while the traffic fails, and no traffic that takes a website down: the real observer, a real server."""
+
+import threading
+import time
+from contextlib import ExitStack, closing
+from dataclasses import replace
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler
+
+import pytest
+
+from holdfast.base.limits import Limits
+from holdfast.base.stops import StopNote
+from holdfast.base.waiting import Broken
+from holdfast.checks.web import endurance
+from holdfast.checks.workloads import replacement, rollout
+from holdfast.faults.pods import PodDeleted
+from holdfast.faults.releases import Released
+from holdfast.observer.agent import runs
+from holdfast.observer.observer import Observer
+from holdfast.observer.plan import HttpProbe, ProbePlan
+from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
+from holdfast.runner import lifecycle
+from holdfast.scenario import traffic
+from holdfast.scenario.fault_injection import injector, warm_up
+from holdfast.scenario.outages import outages_of
+from holdfast.scenario.traffic_guard import TrafficFails
+from support.tests.checks.web.test_any_website import PROFILE, world_of
+from support.tests.checks.web.test_release_watched import Watched
+from support.tests.controls.control import fake
+from support.tests.fakes.certificates import served
+
+WITHIN_S = 120.0  # never waited for, unless a test fails
+NEEDED = 20
+FAULTS = {
+    "a release": rollout.release,
+    "a lost pod": lambda world: replacement.lose_instance(world, "server", "deleted gently"),
+}
+
+
+class Site:
+    """`status` gives the answer to each request of the probes, by probe and number; all others get 200."""
+
+    def __init__(self, folder, port_of):
+        self.status = lambda probe, seq: 200
+        self.worker = None  # a lock, while the site serves ten requests a second, and sheds what waits for too long
+        self.asked = []
+        self.folder, self.home, self.worlds = folder, Watched(folder), []
+        site = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_response(site.answer(self.headers.get("x-request-id", "")))
+                self.send_header("Content-Length", "5")
+                self.end_headers()
+                self.wfile.write(b"Notes")
+
+            def log_message(self, *_):
+                pass
+
+        self.port = port_of(Handler)
+
+    def answer(self, asked):
+        probe, _, seq = asked.rpartition("-")
+        ours = probe in ("looks", "beside")
+        self.asked += [asked] * ours
+        if worker := self.worker:
+            if not worker.acquire(timeout=0.5):
+                return 503
+            time.sleep(0.1)
+            worker.release()
+        return self.status(probe, int(seq)) if ours else 200
+
+    def world(self):
+        text = PROFILE.replace("notes:8000", f"127.0.0.1:{self.port}").replace("[front, server]", "[server]")
+        world = world_of(self.folder, self.home, text)
+        world.suite.limits = Limits(at_rest=5.0, warm_up=WITHIN_S)
+        world.installation._observer = lambda: Observer(self.home.as_cluster())
+        self.worlds.append(world)
+        return world
+
+    def visited(self):
+        world = self.world()
+        traffic.begin(world, replace(world.installation.customers("looking at pages"), needed=NEEDED))
+        return world
+
+    def get(self):
+        """One request that is none of holdfast's."""
+        with closing(HTTPConnection("127.0.0.1", self.port, timeout=WITHIN_S)) as line:
+            line.request("GET", "/")
+            return line.getresponse().status
+
+    def broken(self):
+        """What was done to its pods and their template."""
+        template = self.home.get("deployments", "notes", "home")["spec"]["template"]
+        return [*(one for one in self.home.mutations if one.startswith("delete pods")), *template["metadata"]]
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path / "run"))
+    monkeypatch.setattr(traffic, "_FAILING_S", 2)
+    monkeypatch.setattr(runs, "_AFTER_BAD_S", 0.1)
+    monkeypatch.setattr(runs, "_AFTER_GOOD_S", 0.0)
+    monkeypatch.setattr(runs, "_TRIED_S", 0.5)
+    with ExitStack() as stack:
+        made = Site(tmp_path, lambda handler: stack.enter_context(served(handler, None)))
+        yield made
+        for going in filter(None, (world.find_traffic() for world in made.worlds)):
+            going.stop_all()
+    made.home.loop.call_soon_threadsafe(made.home.loop.stop)
+
+
+def until(condition):
+    end = time.monotonic() + WITHIN_S
+    while not condition():
+        assert time.monotonic() < end
+        time.sleep(0.02)
+
+
+def fail_once(site, world, name="looks"):
+    """Returns when the observer has noted it."""
+    once = iter([500])
+    site.status = lambda probe, _: next(once, 200) if probe == name else 200
+    until(lambda: any(one.status == 500 for run in world.traffic.runs for one in run.attempts(name)))
+
+
+def refused(site, world, begin):
+    """The first line of the refusal."""
+    with pytest.raises(TrafficFails) as caught:
+        begin(world)
+    assert site.broken() == []
+    assert not injector(world).struck
+    assert site.home.list("configmaps", "holdfast", "holdfast.dev/intent=true") == []
+    world.traffic.stop_all()
+    assert outages_of(world.traffic) == []
+    return str(caught.value).splitlines()[0]
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_no_fault_while_some_requests_keep_failing(site, fault):
+    site.status = lambda _, seq: 500 if seq % 8 == 7 else 200
+    world = site.visited()
+    assert refused(site, world, FAULTS[fault]).startswith(
+        'Requests to the website "notes" failed before the fault (status 500: Notes), so nothing was broken. Mend that'
+    )
+    assert len(site.asked) < 50 * WITHIN_S / 4, "it has not waited for the warm-up's limit"
+
+
+def test_no_fault_after_a_failure_while_the_guards_are_at_work(site, monkeypatch):
+    world, precheck = site.visited(), Released.precheck
+    monkeypatch.setattr(Released, "precheck", lambda *told: fail_once(site, world) or precheck(*told))
+    assert "nothing was broken" in refused(site, world, rollout.release)
+
+
+def test_no_fault_after_a_failure_of_a_probe_beside_the_leading_one(site):
+    world = site.visited()
+    probe = HttpProbe("beside", 20, [f"http://127.0.0.1:{site.port}/"])
+    world.traffic.others.append(world.installation.observer.start(ProbePlan([probe], WITHIN_S)))
+    replacement.begin_to_count(world)
+    fail_once(site, world, "beside")
+    assert "nothing was broken" in refused(site, world, rollout.release)
+
+
+def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the_fault(site, monkeypatch):
+    monkeypatch.setattr(runs, "TICK_S", 0.1)
+    site.status = lambda probe, _: 500 if probe == "beside" else 200
+    world, probe = site.world(), HttpProbe("beside", 50, [f"http://127.0.0.1:{site.port}/"])
+    plan = ProbePlan([replace(probe, name="looks"), probe], WITHIN_S, unguarded=["beside"])
+    traffic.begin(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
+    rollout.release(world)
+    assert site.broken()
+
+
+def test_a_fault_without_a_warm_up_or_marks_is_refused_too(site):
+    site.status = lambda _, seq: 500 if seq % 4 == 0 else 200
+
+    def inject(world):
+        (pod, _) = world.installation.parts.ready_pods("server")
+        injector(world).inject(PodDeleted("home", pod.name, by_force=True), [], [pod])
+
+    assert "nothing was broken" in refused(site, site.visited(), inject)
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_an_early_failure_that_a_row_of_successes_follows_refuses_nothing(site, fault):
+    world = site.visited()
+    fail_once(site, world)
+    FAULTS[fault](world)
+    assert site.broken()
+
+
+def test_what_a_fault_makes_fail_neither_ends_the_traffic_nor_refuses_the_next_fault(site, monkeypatch):
+    monkeypatch.setattr(runs, "TICK_S", 0.05)
+    world = site.visited()
+    FAULTS["a lost pod"](world)
+    site.status = lambda *_: 503
+    until(lambda: sum(one.status == 503 and not one.extra for one in world.traffic.run.attempts()) > 50)
+    rollout.release(world)
+    assert len(site.broken()) > 1
+    assert world.traffic.stop().end_reason == "over"
+
+
+def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeated(site, monkeypatch):
+    monkeypatch.setattr(runs, "_TRIED_S", WITHIN_S)
+    site.worker = threading.Lock()
+    assert [site.get() for _ in range(3)] == [200] * 3
+    world = site.visited()
+    until(lambda: site.get() == 503)  # other clients suffer
+    until(lambda: not site.home.runs.running)  # and nobody has called the observer
+    assert [site.get() for _ in range(3)] == [200] * 3
+    assert len(site.asked) < 50 * WITHIN_S / 8
+
+    step = fake(exception=Broken("The pod notes-0 is not ready already."), error_message="")
+    with pytest.raises(TrafficFails) as caught:
+        lifecycle.judge_traffic(world, step)
+    assert step.exception is None
+    assert str(caught.value).splitlines()[0] == (
+        'holdfast\'s own traffic overloaded the website "notes", so that was stopped and nothing was broken. '
+        "Lower most_per_second in the profile, or give it more capacity."
+    )
+    assert "overloaded" in refused(site, world, rollout.release)
+
+    site.worker = None
+    with pytest.raises(TrafficFails, match=r"Not tried: .* earlier in this run\. Lower most_per_second"):
+        site.visited()
+    assert not site.home.runs.running
+    StopNote(results_dir()).remove()  # as the next run does
+    warm_up(site.visited())
+
+
+def test_a_website_that_fails_from_the_start_is_not_called_overloaded(site):
+    site.status = lambda *_: 500
+    world = site.visited()
+    assert refused(site, world, rollout.release).startswith('Requests to the website "notes" failed before the fault')
+    site.status = lambda *_: 200
+    warm_up(site.visited())
+
+
+def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch):
+    monkeypatch.setattr(endurance, "_LOOK_S", 0.1)
+    world = site.world()
+    site.status = lambda *_: 503 if world.things.find(replacement.Taken) else 200
+    with pytest.raises(TrafficFails, match=r"Under holdfast's own traffic .* began to fail.* most_per_second"):
+        endurance.watch(world, "looking at pages", 600)
+
+
+def test_a_website_that_goes_down_after_it_has_borne_the_load_has_not_lasted(site, monkeypatch):
+    def read(_):
+        site.status = lambda *_: 503
+        return {}
+
+    monkeypatch.setattr(endurance, "_LOOK_S", 0.1)
+    monkeypatch.setattr(endurance, "_SETTLED", 0.0)
+    monkeypatch.setattr(endurance, "_read", read)
+    world = site.world()
+    with pytest.raises(Broken, match="stopped serving after") as caught:
+        endurance.watch(world, "looking at pages", 600)
+    lifecycle.judge_traffic(world, step := fake(exception=caught.value))
+    assert step.exception is caught.value
+    until(lambda: not site.home.runs.running)

@@ -1,0 +1,188 @@
+"""The short form `write`: what a website confirms is found again, and one that loses or doubles it is caught."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks.web.read_back import is_all_there
+from holdfast.profiles.website import Write
+from holdfast.verdicts.ledger import LedgerVerdict
+from support.tests.journeys.closed_loop import closed_loop
+from support.tests.journeys.lab import Lab, Scenario, laboratory
+from support.tests.journeys.shop import Asked, Told
+
+BY_NAME = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}", "remove": "/notes/{id}"}
+IN_LIST = {"path": "/notes", "body": {"key": "{id}"}, "read": "/notes"}
+BY_NUMBER = {"path": "/notes", "body": {"key": "{id}"}, "id": "note.number", "read": "/numbers/{id}"}
+BY_PATH = {**BY_NUMBER, "id": "note.path", "read": "/{id}"}
+FEW = 5
+
+
+@dataclass
+class Notes:
+    lab: Lab
+    notes: list[str] = field(default_factory=list)
+    echo: str = ""  # what a page says of a name that nobody has written; empty: there is no such page
+    confirms: int = 201
+    broken: str = "nothing"  # the end of the paths that are not served
+
+    def __call__(self, asked: Asked) -> Told | None:
+        name = asked.path.removeprefix("/notes").strip("/")
+        if asked.path.endswith(self.broken):
+            return Told(503, "upstream connect error")
+        if asked.method in ("POST", "PUT"):
+            self.notes.append(name or asked.json["key"])
+            return Told(self.confirms, {"note": {"number": len(self.notes), "path": f"numbers/{len(self.notes)}"}})
+        if asked.method == "DELETE":
+            self.notes = [one for one in self.notes if one != name]
+            return Told(204)
+        if asked.path.startswith("/numbers/"):
+            return Told(200 if int(asked.path.removeprefix("/numbers/")) <= len(self.notes) else 404, "7 of 7")
+        return self._page(name) if asked.path.startswith("/notes") else None
+
+    def _page(self, name: str) -> Told:
+        found = [one for one in self.notes if name in ("", one)]
+        return Told(200, f"{self.echo.format(name)} {found}") if found or self.echo else Told(404, f"no note {name}")
+
+    def written(self, write: dict[str, Any]) -> Scenario:
+        scenario = self.lab.scenario(write=write)
+        scenario.comes("writing")
+        scenario.served(FEW)
+        scenario.served(FEW)
+        return scenario
+
+
+@pytest.fixture
+def notes(tmp_path: Path) -> Iterator[Notes]:
+    with closed_loop(), laboratory(tmp_path) as lab:
+        lab.shop.hook = found = Notes(lab)
+        yield found
+
+
+def told(seen: LedgerVerdict) -> str:
+    return mismatch(is_all_there(FEW), seen)
+
+
+@pytest.mark.parametrize("write", [BY_NAME, IN_LIST, BY_NUMBER, BY_PATH])
+@pytest.mark.parametrize("echo", ["", "You asked for {}."])
+def test_everything_is_found_once_whatever_else_a_page_says(notes: Notes, write: dict[str, Any], echo: str) -> None:
+    notes.echo = echo
+    seen = notes.written(write).ledger()
+    assert is_all_there(FEW).matches(seen), told(seen)
+    assert seen.stored == len(notes.notes) - 1  # the first was the trial
+
+
+@pytest.mark.parametrize("write", [BY_NAME, IN_LIST])
+def test_what_is_lost_or_doubled_is_told(notes: Notes, write: dict[str, Any]) -> None:
+    scenario = notes.written(write)
+    scenario.ledger()
+    notes.notes.append(next(one for one in notes.notes if one[10:16] == "000007"))
+    assert "1 duplicated (writes-000007)" in told(scenario.ledger())
+    notes.notes = [one for one in notes.notes if one[10:16] > "000003"]
+    assert told(scenario.ledger()).startswith("acknowledged writes are missing: 4")
+
+
+def test_a_loss_is_told_where_the_website_gives_the_names(notes: Notes) -> None:
+    scenario = notes.written(BY_NUMBER)
+    scenario.ledger()
+    del notes.notes[-2:]
+    assert len(scenario.ledger().lost) == 2
+
+
+def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
+    scenario = notes.written(BY_NAME)
+    notes.confirms = 409
+    scenario.tried(1)
+    seen = scenario.ledger()
+    assert seen.phantom
+    assert f"{len(seen.phantom)} phantom" in told(seen)
+
+
+def test_too_few_say_nothing(notes: Notes) -> None:
+    with pytest.raises(Unknown, match="too few confirmed writes"):
+        is_all_there(10_000).matches(notes.written(BY_NAME).ledger())
+
+
+def test_a_page_that_says_the_same_of_what_nobody_has_written_proves_nothing(notes: Notes) -> None:
+    with pytest.raises(Unknown, match="shows it as often as a name that was never written"):
+        notes.written({**IN_LIST, "read": "/"})
+
+
+def test_a_website_that_cannot_be_written_to_or_read_is_not_judged(notes: Notes) -> None:
+    notes.broken = "/notes"
+    with pytest.raises(Unknown, match="fails before any fault is injected"):
+        notes.written(BY_NAME)
+    notes.broken = "nothing"
+    scenario = notes.written(BY_NAME)
+    notes.broken = notes.notes[2]
+    with pytest.raises(Unknown, match="could not be read"):
+        scenario.ledger()
+
+
+def test_everything_is_removed_again(notes: Notes) -> None:
+    assert notes.written(BY_NAME).ends() == []
+    assert notes.notes == []
+
+
+def test_what_cannot_be_removed_is_counted(notes: Notes) -> None:
+    scenario = notes.written(BY_NAME)
+    scenario.ledger()
+    notes.broken = ""
+    (error,) = scenario.ends()
+    assert error.startswith(f"{len(notes.notes)} written records could not be deleted")
+
+
+def test_what_a_website_refuses_to_remove_side_by_side_is_asked_for_again(notes: Notes) -> None:
+    scenario, refused = notes.written(BY_NAME), set[str]()
+
+    def busy(asked: Asked) -> Told | None:
+        if asked.method != "DELETE" or asked.path in refused:
+            return notes(asked)
+        refused.add(asked.path)
+        return Told(409)
+
+    notes.lab.shop.hook = busy
+    assert (scenario.ends(), notes.notes) == ([], [])
+
+
+@pytest.mark.parametrize(
+    "body",
+    [{}, {"id": None}, {"a": {"parent": None}}, {"t": "{other} {{x}} {env:HOME} {secret:a/{b}} {", "{uuid}": [1.5]}],
+)
+def test_only_id_stands_for_something(notes: Notes, body: dict[str, Any]) -> None:
+    notes.written({**BY_NAME, "method": "PUT", "path": "/notes/{id}", "body": body})
+    sent = next(one for one in notes.lab.shop.asked if one.method == "PUT")
+    assert (sent.json, sent.headers["content-type"]) == (body, "application/json")
+
+
+@pytest.mark.parametrize("name", ["id", "order.id", 'an order\'s "id"', "{x}", "0", "größe", "a..b"])
+def test_every_name_of_a_field_is_taken(notes: Notes, name: str) -> None:
+    def answer(asked: Asked) -> Told | None:
+        found: Any = notes(asked)
+        if asked.method != "POST":
+            return found  # type: ignore[no-any-return]
+        nested = found.body["note"]["number"]
+        for key in reversed(name.split(".")):
+            nested = {key: nested}
+        return Told(200, nested)
+
+    notes.lab.shop.hook = answer
+    assert notes.written({**BY_NUMBER, "id": name}).ledger().clean
+
+
+@pytest.mark.parametrize(
+    ("change", "said"),
+    [
+        ({"body": {}}, "could be known again"),
+        ({"id": "order.id", "read": "/orders"}, r"read must have \{id\}"),
+    ],
+)
+def test_a_template_by_which_nothing_can_be_found_is_refused(change: dict[str, Any], said: str) -> None:
+    with pytest.raises(ValueError, match=said):
+        Write(**{"path": "/notes", "body": {"key": "{id}"}, "read": "/notes/{id}", **change})

@@ -1,0 +1,34 @@
+"""The cause that is named when requests still fail after the store that a website uses is back."""
+
+from types import SimpleNamespace
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.checks import dependencies
+from holdfast.scenario.incident import Judged
+from holdfast.scenario.traffic import OUTSIDE
+from holdfast.verdicts.downtime import Moment
+from holdfast.verdicts.verdict import Verdict
+
+
+@pytest.mark.parametrize(
+    ("inside", "outside", "cause"),
+    [
+        ("broken", "broken", "the website stays broken although its database is back"),
+        ("broken", "kept", "the website stays broken although its database is back"),
+        ("kept", "broken", "requests from outside the cluster go on failing, while those from inside are served"),
+        ("inconclusive", "broken", "requests from outside the cluster go on failing"),
+    ],
+)
+def test_the_website_is_not_blamed_for_the_way_from_outside(inside, outside, cause, monkeypatch):
+    monkeypatch.setattr(dependencies, "_back", lambda *_: Moment(1.0, 2.0))
+    monkeypatch.setattr(dependencies, "_restarts", lambda _: [])
+    world, kinds = MagicMock(), {"looks": inside, OUTSIDE: outside}
+    world.things.get.return_value.noun = "database"
+    incident = world.incident
+    incident.fault, incident.traffic = 0.0, SimpleNamespace(leading="looks", beside=[OUTSIDE])
+    incident.judge.return_value = Judged(Verdict("broken", "away"), ["told"])
+    incident.way = lambda probe, *_: SimpleNamespace(verdict=Verdict(kinds[probe], ""))
+    incident.measure.return_value.evidence.relapses.count = 0
+    assert dependencies.judge_after_return(world, 5).causes == [cause, "told"]

@@ -1,0 +1,352 @@
+"""Deliveries and sabotages: what is asked of kubectl, in which order, and when a system is delivered anew."""
+
+from __future__ import annotations
+
+import json
+import time
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.catalogue import promises
+from holdfast.base.errors import Refusal
+from holdfast.base.paths import project_dir
+from holdfast.base.progress import Steps
+from holdfast.clusters.base import ImageArchive, NodeState
+from holdfast.profiles import load_profile
+from holdfast.profiles.workload import AtLeast
+from holdfast.programs.commands import CommandFailed
+from holdfast_lab import delivery, freshness, kubectl, sabotage
+from holdfast_lab.embedded import system_images
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.freshness import lack_of
+from holdfast_lab.systems import ALL, LABEL, System, every, named
+from support.tests.acceptance.conftest import SYSTEMS
+
+SHOP = System("jewelry-shop")
+ROOMS = System("two-rooms", SYSTEMS)
+PODS = ("hall", "guest")
+
+WHOLE = {"metadata": {"name": "django", "generation": 2}, "kind": "Deployment", "spec": {"replicas": 3}}
+STATUS = {"replicas": 3, "readyReplicas": 3, "updatedReplicas": 3, "observedGeneration": 2}
+
+
+def _workload(**status: int) -> dict[str, Any]:
+    return {**WHOLE, "status": {**STATUS, **status}}
+
+
+@pytest.mark.parametrize(
+    ("item", "complaint"),
+    [
+        (_workload(), ""),
+        (_workload(readyReplicas=2), "has 2 of 3 replicas ready"),
+        (_workload(updatedReplicas=1), "has 3 of 3 replicas ready"),
+        (_workload(replicas=4), "has 3 of 3 replicas ready"),
+        (_workload(observedGeneration=1), "has not been looked at yet"),
+        ({"kind": "Job", "metadata": {}, "status": {}}, "has not finished"),
+        ({"kind": "Job", "metadata": {}, "status": {"succeeded": 1}}, ""),
+    ],
+    ids=["whole", "one lacks", "old revision", "one too many", "not looked at", "job runs", "job done"],
+)
+def test_what_a_workload_lacks_is_said(item: dict[str, Any], complaint: str) -> None:
+    assert lack_of(item) == complaint
+
+
+def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    started = "2026-01-02T10:00:00Z"
+    pod = {
+        "kind": "Pod",
+        "metadata": {"name": "django-1"},
+        "spec": {"nodeName": "holdfast-2"},
+        "status": {
+            "phase": "Running",
+            "conditions": [{"type": "Ready", "status": "True"}],
+            "containerStatuses": [{"state": {"running": {"startedAt": started}}}],
+        },
+    }
+    others = [{**pod, "metadata": {"name": "stranger-1"}}, {**pod, "spec": {"nodeName": "holdfast-1"}}]
+    listed = json.dumps({"items": [_workload(), pod, *others]})
+    monkeypatch.setattr(kubectl, "run", lambda *_, **__: listed)
+    platform = MagicMock()
+    start = freshness.seconds(started)
+
+    def lacking(since: float) -> list[str]:
+        platform.status.return_value.nodes = [NodeState("holdfast-2", powered=True, detail="", since=since)]
+        system = System("jewelry-shop")
+        monkeypatch.setitem(system.delivery, "wait_for", ["Deployment/django"])
+        return delivery._Delivery(system, platform).not_ready()
+
+    assert lacking(since=start - 5) == []  # seconds
+    assert lacking(since=start + 5) == ["django-1 is not back since its node was powered on"]
+    assert lacking(since=0.0) == []
+
+
+@pytest.mark.parametrize(
+    ("complaints", "powered_s_ago", "by_itself"),
+    [
+        (["django-1 is not back since its node was powered on"], 5.0, True),
+        (["django has 1 of 3 replicas ready"], 5.0, True),
+        (["django has 1 of 3 replicas ready"], 3600.0, False),  # nothing has happened for an hour: mend it
+        (["django is missing"], 5.0, False),  # nobody brings back what was removed
+        (["django-1 is not back since its node was powered on", "nginx is missing"], 5.0, False),
+        ([], 5.0, False),
+    ],
+)
+def test_what_comes_back_by_itself_is_waited_for_and_not_delivered_anew(
+    complaints: list[str], powered_s_ago: float, by_itself: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    platform = MagicMock()
+    since = time.time() - powered_s_ago
+    platform.status.return_value.nodes = [NodeState("holdfast-2", powered=True, detail="", since=since)]
+    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: complaints)
+    assert delivery._Delivery(SHOP, platform).comes_back_by_itself() is by_itself
+
+
+def test_where_nobody_knows_when_the_machines_got_their_power_nothing_is_waited_for(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    platform = MagicMock()
+    platform.status.return_value.nodes = [NodeState("moon", powered=True, detail="")]
+    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: ["django has 1 of 3 replicas ready"])
+    assert not delivery._Delivery(SHOP, platform).comes_back_by_itself()
+
+
+class FakeKubectl:
+    """Remembers what it was asked; there is one namespace, and it carries the annotations given."""
+
+    def __init__(self, **annotations: str) -> None:
+        self.asked: list[str] = []
+        self.annotations = annotations
+        self.namespace: dict[str, Any] = {"name": "jewelry-shop", "labels": {LABEL: "jewelry-shop"}}
+        self.workloads: list[dict[str, Any]] = []
+        self.failing = ""
+        self.stdin = ""  # the last
+
+    def __call__(self, _: object, arguments: list[str], *, stdin: str | None = None, **__: object) -> str:
+        words = " ".join(arguments)
+        self.asked.append(words)
+        self.stdin = stdin or self.stdin
+        if self.failing and self.failing in words:
+            raise CommandFailed(["kubectl"], 1, "it does not want to")
+        if "get namespaces" in words:
+            return json.dumps({"items": [{"metadata": {**self.namespace, "annotations": self.annotations}}]})
+        if "get deployments,statefulsets" in words:
+            return json.dumps({"items": self.workloads})
+        if "get pods" in words:
+            return json.dumps({"items": [{"metadata": {"name": f"{one}-1", "labels": {"app": one}}} for one in PODS]})
+        settings = {"data": {"bootstrap.yml": "bootstrap: {dcs: {ttl: 20}}"}}
+        return json.dumps(settings) if "get configmap " in words else '{"items": []}'
+
+
+@pytest.fixture
+def asked(monkeypatch: pytest.MonkeyPatch) -> FakeKubectl:
+    fake = FakeKubectl()
+    monkeypatch.setattr(kubectl, "run", fake)
+    monkeypatch.setattr(system_images, "archives", lambda *_: [ImageArchive(SHOP.folder / "x.tar", "build-2")])
+    return fake
+
+
+def _delivery() -> delivery._Delivery:
+    return delivery._Delivery(SHOP, EmbeddedProvider())
+
+
+def test_an_interrupted_proof_is_a_reason_to_start_anew(asked: FakeKubectl) -> None:
+    asked.annotations = {delivery.MARK: "JS-S-28"}
+    assert "JS-S-28" in _delivery()._reason_to_start_anew()
+
+
+def test_images_of_another_build_are_a_reason_to_start_anew(asked: FakeKubectl) -> None:
+    asked.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-1"}
+    assert _delivery()._reason_to_start_anew() == "runs images of another build"
+
+
+def test_a_system_of_this_build_is_mended_in_place(asked: FakeKubectl) -> None:
+    asked.annotations = {delivery.STAMP: "1", delivery.IMAGES: "build-2"}
+    assert _delivery()._reason_to_start_anew() == ""
+
+
+def test_a_failing_kubectl_is_a_refusal_with_its_words(asked: FakeKubectl) -> None:
+    asked.failing = "delete namespace"
+    with pytest.raises(Refusal, match="it does not want to"):
+        _delivery().remove()
+
+
+def _broken(kind: str, *steps: dict[str, Any]) -> sabotage.Sabotage:
+    return sabotage.Sabotage("JS-S-99", "something", kind, ["JS-101"], "the cause", steps=steps)
+
+
+@pytest.fixture
+def saboteur(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Saboteur:
+    monkeypatch.setattr(delivery, "deliver", lambda *_, **__: asked.asked.append("(delivered)"))
+    return sabotage.Saboteur(SHOP, EmbeddedProvider(), Steps())
+
+
+def test_several_variants_are_delivered_and_applied_as_one(
+    asked: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    delivered: list[tuple[System, str]] = []
+    monkeypatch.setattr(delivery, "deliver", lambda system, *_, broken="": delivered.append((system, broken)))
+    known = sabotage.catalogue(SHOP)
+    both = sabotage.together([known["JS-H-04"], known["JS-H-05"], known["JS-H-12"]])
+    saboteur.apply(both)
+    assert delivered == [(SHOP.as_variant("JS-H-05", "JS-H-12"), "JS-H-04+JS-H-05+JS-H-12")]
+    changes = [words for words in asked.asked if " patch " in words or " restart " in words]
+    assert len(changes) == 4
+    assert all(words.startswith("--namespace jewelry-shop-b ") for words in changes), "there it lives now"
+    asked.asked.clear()
+    saboteur.remove(both)
+    assert any("delete namespace jewelry-shop" in words for words in asked.asked)
+
+
+def test_a_script_is_read_by_a_command_in_an_instance_and_ends_in_time(
+    asked: FakeKubectl, saboteur: sabotage.Saboteur
+) -> None:
+    saboteur.apply(sabotage.catalogue(SHOP)["JS-H-02"])
+    (words,) = [words for words in asked.asked if " exec " in words]
+    assert words.endswith("exec -i -c sentinel statefulset/redis-sentinel -- timeout 180 bash -s redis-1")
+    assert "SENTINEL" in asked.stdin
+
+
+def test_the_mark_is_set_before_anything_is_broken(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    saboteur.apply(_broken("switch", {"switch": "keep_stock"}))
+    assert "annotate" in asked.asked[0]
+    assert "JS-S-99" in asked.asked[0]
+    assert any("keep_stock" in words for words in asked.asked)
+    assert [words for words in asked.asked if "rollout restart" in words]
+
+
+def test_a_switch_is_turned_off_again(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    saboteur.remove(_broken("switch", {"switch": "keep_stock"}))
+    assert any('"SHOP_SWITCH": ""' in words for words in asked.asked)
+    assert not any("delete namespace" in words for words in asked.asked)
+
+
+def test_a_setting_gets_the_value_that_it_had(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    changed = _broken("live", {"settings": {"UNKNOWN_BEFORE": "1"}})
+    saboteur.apply(changed)
+    saboteur.remove(changed)
+    patches = [words.partition("--patch=")[2] for words in asked.asked if " patch " in words]
+    assert patches == ['{"data": {"UNKNOWN_BEFORE": "1"}}', '{"data": {"UNKNOWN_BEFORE": null}}']
+    assert not any("delete namespace" in words for words in asked.asked)
+
+
+def test_a_database_setting_gets_the_value_that_was_delivered(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    assert saboteur._first_values({"database_config": {"ttl": 80, "pause": True}}) == {"ttl": 20, "pause": None}
+    deep = {"postgresql": {"parameters": {"synchronous_commit": "local"}}}
+    assert saboteur._first_values({"database_config": deep}) == {
+        "postgresql": {"parameters": {"synchronous_commit": None}}
+    }
+
+
+def test_what_was_created_is_deleted(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    changed = _broken("live", {"create": {"kind": "PodDisruptionBudget", "metadata": {"name": "strict"}}})
+    saboteur.apply(changed)
+    assert asked.asked[-1].endswith("--namespace jewelry-shop create -f -")
+    created, asked.stdin = asked.stdin, ""
+    saboteur.remove(changed)
+    assert "strict" in created
+    assert asked.stdin == created
+    assert [words.partition("delete ")[2] for words in asked.asked if "delete " in words] == ["--ignore-not-found -f -"]
+
+
+def test_what_was_patched_is_removed(asked: FakeKubectl, saboteur: sabotage.Saboteur) -> None:
+    saboteur.remove(_broken("live", {"patch": {"kind": "service", "name": "redis", "body": {}}}))
+    assert "delete namespace" in asked.asked[-1]
+
+
+@pytest.mark.parametrize("system", every(), ids=lambda one: one.name)
+def test_every_sabotage_can_be_done_and_breaks_promises_that_there_are(system: System, tmp_path: Path) -> None:
+    for entry in sabotage.catalogue(system).values():
+        assert bool(entry.steps or entry.restart) != bool(entry.overlays), entry.id
+        assert all((system.folder / "sabotages" / one).is_dir() for one in entry.overlays), entry.id
+        harmless = "-H-" in entry.id
+        assert bool(entry.must_fail) is bool(entry.named_cause) is not harmless, entry.id
+        usual = system.as_variant(*entry.overlays).profile(tmp_path)
+        promised = load_profile(str(project_dir() / entry.profile) if entry.profile else usual).promises
+        assert {promises()[one].system for one in entry.must_fail} <= {*promised, "suite"}, entry.id
+
+
+def _harmless() -> list[tuple[System, sabotage.Sabotage]]:
+    found = [(system, one) for system in named(ALL) for one in sabotage.catalogue(system).values()]
+    return [(system, one) for system, one in found if not one.must_fail]
+
+
+def _patches(one: sabotage.Sabotage) -> list[dict[str, Any]]:
+    return [step["patch"] for step in one.steps if "patch" in step]
+
+
+def test_after_a_harmless_change_of_settings_everybody_works_with_them() -> None:
+    for system, one in _harmless():
+        switches = system.delivery["switches"]
+        if any((patch["kind"], patch["name"]) == ("configmap", switches["configmap"]) for patch in _patches(one)):
+            assert set(one.restart) == set(switches["read_by"]), f"{one.id}: others would work with old settings"
+
+
+def test_a_harmless_number_of_instances_is_one_that_the_profile_allows() -> None:
+    for system, one in _harmless():
+        profile = load_profile(str(project_dir() / one.profile) if one.profile else system.name)
+        for patch in _patches(one):
+            if patch.get("type") != "json" and "replicas" in patch["body"].get("spec", {}):
+                parts, number = profile.entries.values(), patch["body"]["spec"]["replicas"]
+                (part,) = [part for part in parts if patch["name"] in (part.deployment, part.statefulset)]
+                allowed = isinstance(part.replicas, AtLeast) or part.replicas == number
+                assert allowed, f"{one.id}: {part.name} must have {part.replicas}"
+
+
+def test_a_size_outside_of_the_system_is_written_down_before_it_is_changed(
+    asked: FakeKubectl, saboteur: sabotage.Saboteur
+) -> None:
+    broken = _broken("live", {"scale": {"namespace": "kube-system", "name": "metrics-server", "size": 0}})
+    saboteur.apply(broken)
+    written = next(place for place, words in enumerate(asked.asked) if delivery.SIZE_BEFORE in words)
+    changed = next(place for place, words in enumerate(asked.asked) if "--replicas=0" in words)
+    assert written < changed
+    assert "--namespace kube-system" in asked.asked[changed]
+    saboteur.remove(broken)
+    assert not any("delete namespace" in words for words in asked.asked)
+
+
+def test_sizes_that_a_sabotage_has_changed_are_given_back(monkeypatch: pytest.MonkeyPatch) -> None:
+    asked: list[str] = []
+    item = {"metadata": {"name": "m", "namespace": "kube-system", "annotations": {delivery.SIZE_BEFORE: "2"}}}
+    other = {"metadata": {"name": "n", "namespace": "kube-system"}}
+
+    def answer(_: object, arguments: list[str], **__: object) -> str:
+        asked.append(" ".join(arguments))
+        return json.dumps({"items": [item, other]}) if arguments[0] == "get" else ""
+
+    monkeypatch.setattr(kubectl, "run", answer)
+    delivery.restore_sizes(EmbeddedProvider())
+    assert asked[1] == "--namespace kube-system scale deployment/m --replicas=2"
+    assert not any("deployment/n" in words for words in asked)
+
+
+def test_the_namespace_says_which_system_lives_there(monkeypatch: pytest.MonkeyPatch) -> None:
+    rendered = "{kind: Namespace, metadata: {name: two-rooms}}\n---\n{kind: Service, metadata: {name: hall}}"
+    monkeypatch.setattr(kubectl, "run", lambda *_, **__: rendered)
+    namespace, service = delivery._Delivery(ROOMS, EmbeddedProvider()).rendered()
+    assert namespace["metadata"]["labels"] == {LABEL: "two-rooms"}
+    assert "labels" not in service["metadata"]
+
+
+def test_a_variant_in_a_namespace_of_its_own_is_found_and_removed(asked: FakeKubectl) -> None:
+    variant = ROOMS.as_variant("TR-H-01")
+    assert (variant.namespace, ROOMS.namespace) == ("two-rooms-b", "two-rooms")
+    assert variant.delivery["kustomization"] == "manifests", "what a variant does not say stays as it is"
+    assert (variant.called("Deployment/hall"), variant.called("settings")) == ("Deployment/b-hall", "b-settings")
+    asked.namespace = {"name": "two-rooms-b", "labels": {LABEL: "two-rooms"}}
+    asked.annotations = {delivery.MARK: "TR-H-01"}
+    one = delivery._Delivery(ROOMS, EmbeddedProvider())
+    assert "TR-H-01" in one._reason_to_start_anew()
+    one.remove()
+    assert "delete namespace two-rooms-b" in asked.asked[-1]
+
+
+def test_switches_go_where_the_system_says(asked: FakeKubectl) -> None:
+    sabotage.Saboteur(ROOMS, EmbeddedProvider(), Steps()).apply(_broken("switch", {"switch": "dark"}))
+    assert any("patch configmap settings" in words and '{"SABOTAGE": "dark"}' in words for words in asked.asked)
+    assert [words for words in asked.asked if "rollout restart" in words] == [
+        "--namespace two-rooms rollout restart deployment/hall"
+    ]

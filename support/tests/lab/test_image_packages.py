@@ -1,0 +1,38 @@
+"""An image gets exactly the Python packages of its list, so the list must have everything that they need themselves."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from holdfast.programs import toolchain
+from holdfast_lab.embedded import images, system_images
+from holdfast_lab.embedded.system_images import COMMON
+
+FOLDERS = [COMMON, *(file.parent for file in COMMON.parent.rglob("images.yaml") if file.parent != COMMON)]
+PYTHON = "3.11.2"  # Debian 12's: some packages need more on it than on a later 3.11
+
+
+def _recipes() -> list[images.Recipe]:
+    entries = [(folder, system_images.entries(folder)) for folder in FOLDERS]
+    listed = [(folder, one) for folder, all_ in entries for one in (all_.values() if isinstance(all_, dict) else all_)]
+    recipes = [system_images.recipe(folder, entry) for folder, entry in listed if "common" not in entry]
+    return [recipe for recipe in recipes if recipe.requirements]
+
+
+def _named(text: str) -> set[str]:
+    return {match.lower() for match in re.findall(r"^([\w.-]+)(?:\[.*?\])?==", text, re.MULTILINE)}
+
+
+@pytest.mark.parametrize("recipe", _recipes(), ids=lambda recipe: recipe.names[0])
+def test_the_list_of_an_image_is_complete(recipe: images.Recipe, tmp_path: Path) -> None:
+    texts = [one.requirements.read_text() for one in (recipe, recipe.base) if one and one.requirements]
+    (tmp_path / "all.txt").write_text("\n".join(texts))
+    uv = toolchain.uv()
+    assert uv
+    asked = [uv, "pip", "compile", "--quiet", "--no-header", "--python-version", PYTHON, str(tmp_path / "all.txt")]
+    needed = subprocess.run(asked, capture_output=True, text=True, check=True).stdout
+    assert _named(needed) - _named("\n".join(texts)) == set()

@@ -1,0 +1,171 @@
+"""Optional programs: when they are fetched, and what is left when one cannot be had. Go and its proxy are real."""
+
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.profiles import load_profile
+from holdfast.runner import lifecycle
+from holdfast.runner.needs import Needs
+from holdfast.runner.subjects import Subject
+from holdfast.runner.tags import find
+from holdfast_lab import bring_up, optional, provision, systems
+from holdfast_lab.embedded import go, programs, system_images
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.systems import SETUPS, System
+from support.tests import pins
+from support.tests.patience import HUNG_S
+
+REFUSED = "github.com/tsenart/vegeta/v12"
+
+
+@pytest.fixture(autouse=True)
+def _nothing_added(tmp_path, monkeypatch):
+    monkeypatch.setenv("HOLDFAST_CACHE", str(tmp_path / "cache"))
+    monkeypatch.setenv(optional.VARIABLE, "")
+
+
+def add(name):
+    built = programs.path_of(optional.PROGRAMS[name].program, Folders.of_user())
+    built.parent.mkdir(parents=True, exist_ok=True)
+    built.touch()
+
+
+@pytest.fixture(scope="module")
+def go_on_the_path(tmp_path_factory):
+    """Fetched once, and not into the empty cache of each test."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("HOLDFAST_CACHE", str(cache := tmp_path_factory.mktemp("go")))
+        found = go.Go.for_module(programs.VEGETA.source, cache, Steps()).program
+        patch.undo()
+        patch.setenv("PATH", str(found.parent), prepend=":")
+        yield
+
+
+@pytest.fixture
+def proxy(request, monkeypatch, go_on_the_path):
+    """A Go module proxy that refuses one module at once, and keeps all others waiting until the test ends."""
+    over, asked = threading.Event(), []
+
+    class Page(BaseHTTPRequestHandler):
+        def do_GET(self):
+            asked.append(self.path)
+            if REFUSED not in self.path and not over.wait(HUNG_S):
+                over.set()
+            self.send_error(getattr(request, "param", 403))
+
+        def log_message(self, *_):
+            pass
+
+    class Server(ThreadingHTTPServer):
+        request_queue_size = 128
+
+        def handle_error(self, *_):
+            pass  # Go has hung up
+
+    with Server(("127.0.0.1", 0), Page) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        monkeypatch.setenv("GOPROXY", f"http://127.0.0.1:{server.server_port}/mirror")
+        yield over, asked
+        over.set()
+        server.shutdown()
+
+
+@pytest.mark.parametrize(
+    ("proxy", "why"), [(403, "403 Forbidden"), (404, "404 Not Found"), (502, "502 Bad Gateway")], indirect=["proxy"]
+)
+def test_a_refused_module_is_named_while_the_others_still_hang_and_asked_for_once(proxy, why, capsys):
+    over, asked = proxy
+    optional.add([optional.VEGETA], Steps())
+    assert not over.is_set()
+    assert f"the Go module proxy refuses {REFUSED}@v12.13.0 ({why})" in capsys.readouterr().err
+    assert REFUSED in Needs(MagicMock(), MagicMock(), MagicMock()).lacking([find("needs.load_generator")])
+    optional.add([optional.VEGETA], Steps())
+    assert sum(REFUSED in path for path in asked) == 1
+
+
+@pytest.mark.parametrize(
+    ("proxies", "status", "final"),
+    [
+        ("https://a.test,direct", 403, True),
+        ("https://a.test,direct", 404, False),
+        ("https://a.test,off", 410, True),
+        ("https://a.test|https://b.test", 403, False),
+        ("https://b.test|https://me:secret@a.test/", 404, True),
+        ("a.test", 404, True),
+    ],
+)
+def test_a_module_is_not_given_up_while_go_has_another_source_for_it(proxies, status, final):
+    assert go.is_final("https://a.test/example.org/module", status, proxies) is final
+
+
+def test_the_check_of_pins_names_every_module_that_is_gone(proxy, tmp_path):
+    proxy[0].set()
+    source = pins.go_modules(programs.VEGETA.source, "later", tmp_path)
+    assert len(source.gone) == source.pins > 1
+    assert [one for one in source.gone if one.startswith(f"{REFUSED}@v12.13.0: ") and "403" in one]
+
+
+@pytest.mark.parametrize(
+    ("profile", "words", "needed"),
+    [
+        ("jewelry-shop", ["--tags", "@smoke"], []),
+        ("jewelry-shop", ["--tags", "@JS-602"], []),
+        ("jewelry-shop", ["features/jewelry-shop/selling"], []),
+        ("jewelry-shop", ["--tags", "@JS-851"], ["metrics-server"]),
+        ("jewelry-shop", [], ["metrics-server", "vegeta"]),
+        ("hello-dd", [], ["vegeta", "jaeger"]),
+        ("bud-stack", ["--tags", "@smoke"], []),
+        ("bud-stack", [], ["dapr"]),
+    ],
+)
+def test_a_run_beyond_the_smoke_fetches_what_its_scenarios_need(profile, words, needed):
+    assert optional.needed_by(provision.chosen_scenarios(words, [load_profile(profile)])) == needed
+
+
+@pytest.mark.parametrize(("system", "name"), [("hello-dd", "jaeger"), ("bud-stack", "dapr")])
+def test_a_system_is_delivered_without_a_program_until_it_is_added(system, name):
+    def delivered():
+        with System(system).with_variants() as folder:
+            taken_out = f"without/{name}" in (folder / "kustomization.yaml").read_text()
+        return not taken_out, f"common-{name}" in system_images._builders(System(system).folder, Steps())
+
+    assert delivered() == (False, False)
+    add(name)
+    assert delivered() == (True, True)
+
+
+def test_nobody_waits_for_a_part_that_is_taken_out():
+    assert "Deployment/trace-store" not in System("hello-dd").parts
+    add("jaeger")
+    assert "Deployment/trace-store" in System("hello-dd").parts
+
+
+@pytest.mark.parametrize(
+    ("profile", "tag", "name"), [("hello-dd", "needs.traces", "jaeger"), ("bud-stack", "needs.own.dapr", "dapr")]
+)
+def test_a_scenario_is_skipped_with_the_command_that_adds_its_program(profile, tag, name):
+    cluster = MagicMock()
+    needs = Needs(cluster, MagicMock(), load_profile(profile))
+    cluster.get.return_value = {"metadata": {}}
+    assert needs.lacking([find(tag)]) == ""
+    cluster.get.return_value = {"metadata": {"annotations": {systems.WITHOUT: name}}}
+    assert f"`holdfast up --add {name}`" in needs.lacking([find(tag)])
+
+
+def test_a_set_up_whose_program_cannot_be_had_is_skipped_and_the_others_run(proxy):
+    proxy[0].set()
+    cnpg, patroni = System("cnpg", SETUPS), System("patroni", SETUPS)
+    assert bring_up.deliverable([cnpg, patroni], MagicMock(), Steps()) == [patroni]
+    features = [MagicMock(subject=Subject(name)) for name in ("cnpg", "patroni")]
+    for feature in features:
+        lifecycle._skip_if_undelivered(feature)
+    assert "cnpg cannot be built: the Go module proxy refuses" in features[0].subject.missing
+    assert features[1].subject.missing == ""
+    with pytest.raises(Refusal, match="proxy refuses") as refused:
+        bring_up.deliverable([cnpg], MagicMock(), Steps())
+    assert refused.value.exit_code == ExitCode.BUILD_FAILED

@@ -1,0 +1,52 @@
+"""What holdfast has not delivered is not scaled, overwritten or removed, also in a namespace named as a set-up's."""
+
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.profiles import load_profile
+from holdfast.runner import run
+from holdfast_lab import delivery, kubectl, systems
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.systems import LABEL, SETUPS, System
+from support.tests.lab.test_delivery import FakeKubectl
+
+PATRONI = System("patroni", SETUPS)
+THEIRS = {"kind": "StatefulSet", "metadata": {"name": "orders"}, "spec": {"replicas": 3}}
+
+
+@pytest.fixture
+def asked(monkeypatch):
+    fake = FakeKubectl()
+    fake.namespace, fake.workloads = {"name": PATRONI.namespace}, [THEIRS]
+    monkeypatch.setattr(kubectl, "run", fake)
+    yield fake
+    assert [words for words in fake.asked if "get " not in words] == []
+
+
+def test_a_users_database_is_neither_put_to_sleep_nor_removed(asked):
+    delivery.put_to_sleep([PATRONI], EmbeddedProvider(), Steps())
+    delivery.remove(PATRONI, EmbeddedProvider())
+    assert asked.asked
+
+
+def test_nothing_is_delivered_into_a_users_namespace(asked):
+    with pytest.raises(Refusal, match="was not made by holdfast") as refused:
+        delivery.deliver(PATRONI, EmbeddedProvider(), Steps())
+    assert refused.value.exit_code == ExitCode.IN_THE_WAY
+
+
+def test_a_namespace_is_not_removed_with_a_guest_in_it(asked):
+    asked.namespace["labels"] = {LABEL: PATRONI.name}
+    asked.workloads.append({"metadata": {"name": "ours", "labels": {LABEL: PATRONI.name}}})
+    with pytest.raises(Refusal, match=r"did not deliver: orders\."):
+        delivery.remove(PATRONI, EmbeddedProvider())
+
+
+@pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])
+def test_a_setup_stays_awake_for_a_profile_of_its_namespace(monkeypatch, delivered, awake):
+    monkeypatch.setattr(run, "_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
+    monkeypatch.setattr(systems, "delivered", lambda _: delivered)
+    assert run._needed(MagicMock(), {"postgres"}) == awake

@@ -1,0 +1,173 @@
+"""The judge of proofs: what counts as caught, and what does not."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from contextlib import nullcontext
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base import locks
+from holdfast.base.errors import Refusal
+from holdfast.cli import main
+from holdfast.clusters import choice
+from holdfast.report import folders
+from holdfast.runner import run
+from holdfast_lab import bring_up, delivery, prove
+from holdfast_lab.prove import Outcome, judge, judge_harmless, outcomes, runs, variants
+from holdfast_lab.sabotage import Sabotage
+from support.tests.acceptance.conftest import SYSTEMS
+
+BROKEN = Sabotage("JS-S-99", "stock is kept", "live", ["JS-206"], "stock unchanged after a confirmed sale")
+
+
+def test_red_with_the_cause_is_caught() -> None:
+    seen = {"JS-206": Outcome(["failed"], ["The sale of Anna: Stock unchanged after\na confirmed sale (10 pieces)."])}
+    assert judge(BROKEN, seen, ["JS-206"]) == []
+
+
+@pytest.mark.parametrize(
+    ("outcome", "complaint"),
+    [
+        (Outcome(["passed"], []), "JS-206 stayed passed"),
+        (Outcome(["broken"], []), "JS-206 stayed broken"),
+        (Outcome(["skipped"], []), "JS-206 stayed skipped"),
+        (None, "JS-206 stayed unchecked"),
+    ],
+)
+def test_everything_but_failed_is_not_caught(outcome: Outcome | None, complaint: str) -> None:
+    assert complaint in judge(BROKEN, {"JS-206": outcome} if outcome else {}, ["JS-206"])
+
+
+def test_red_without_the_cause_is_not_caught() -> None:
+    complaints = judge(BROKEN, {"JS-206": Outcome(["failed"], ["something is wrong"])}, ["JS-206"])
+    assert complaints == ["no message names the cause 'stock unchanged after a confirmed sale' in its first 10 lines"]
+
+
+def test_results_are_read_per_promise(tmp_path: Path) -> None:
+    tags = [{"name": "requirement", "value": value} for value in ("JS-206", "JS-207")]
+    result = {"status": "failed", "labels": tags, "statusDetails": {"message": "why"}}
+    (tmp_path / "1-result.json").write_text(json.dumps(result))
+    seen = outcomes(tmp_path)
+    assert sorted(seen) == ["JS-206", "JS-207"]
+    assert seen["JS-206"].messages == ["why"]
+
+
+def test_a_harmless_variant_leaves_everything_green() -> None:
+    seen = {"JS-206": Outcome(["passed", "skipped"])}
+    assert judge_harmless(seen, code=0) == []
+    assert judge_harmless(seen, code=3) == ["the run ended with 3"]
+    assert judge_harmless(seen | {"JS-207": Outcome(["passed", "broken"])}, code=1) == ["JS-207 is broken"]
+
+
+def test_the_id_of_a_sabotage_tells_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HOLDFAST_PROFILE", "orders.yaml")
+    ((system, sabotage),) = variants(["JS-S-28"])
+    assert (system.name, sabotage.id) == ("jewelry-shop", "JS-S-28")
+    ((setup, sabotage),) = variants(["PG-H-01"])
+    assert (setup.option, sabotage.must_fail) == ("--with patroni", [])
+
+
+def test_words_for_several_variants() -> None:
+    def ids(*wanted: str) -> list[str]:
+        return [sabotage.id for _, sabotage in variants(wanted, SYSTEMS)]
+
+    assert ids("all") == ids("two-rooms") == ["TR-S-01"]
+    assert ids("harmless") == ["TR-H-01"]
+    assert ids("all", "TR-S-01") == ["TR-S-01"], "each is proved once"
+    with pytest.raises(Refusal, match="There is no sabotage TR-S-02"):
+        ids("TR-S-02")
+
+
+def test_a_sabotage_that_two_systems_ship_is_proved_on_both(tmp_path: Path) -> None:
+    for name in ("two_rooms", "two_halls"):
+        shutil.copytree(SYSTEMS / "two_rooms", tmp_path / name)
+    found = [(system.name, one.id) for system, one in variants(["TR-S-01", "all"], tmp_path)]
+    assert found == [("two-halls", "TR-S-01"), ("two-rooms", "TR-S-01")]
+
+
+def test_sabotages_with_one_id_have_a_proof_each_and_can_be_proved_alone() -> None:
+    names = [one.name for _, one in variants(["all", "harmless"])]
+    assert len(names) == len(set(names)), "give one of them a `suffix`"
+    assert [system.name for system, _ in variants(["WB-S-05"])] == ["django", "hello-dd"]
+    assert [system.name for system, _ in variants(["WB-S-05.django"])] == ["django"]
+
+
+def _tried(*wanted: str) -> list[list[str]]:
+    return [[one.id for one in tried] for _, tried in runs(variants(wanted))]
+
+
+def test_harmless_variants_are_tried_together_unless_they_contradict_each_other() -> None:
+    assert _tried("JS-H-05", "JS-H-09", "JS-H-11") == [["JS-H-05", "JS-H-09", "JS-H-11"]]
+    assert _tried("JS-H-11", "JS-H-13") == [["JS-H-11"], ["JS-H-13"]], "both make starts slow"
+    assert _tried("JS-S-28", "JS-S-30") == [["JS-S-28"], ["JS-S-30"]], "each must be caught by itself"
+    assert ["HD-H-01", "HD-H-02", "HD-H-03", "HD-H-04"] in _tried("harmless")
+    assert len(_tried("harmless")) == 10, "three of the shop, one of each other system, a website, a cache, a database"
+
+
+def test_variants_that_set_the_same_do_not_agree() -> None:
+    def one(size: int, **more: str) -> Sabotage:
+        patch = {"kind": "deployment", "name": "hall", "body": {"spec": {"replicas": size}}}
+        return Sabotage("TR-H-02", "more halls", "live", [], steps=({"patch": patch},), **more)  # type: ignore[arg-type]
+
+    other = {"kind": "configmap", "name": "hall", "body": {"data": {"LIGHT": "on"}}}
+    assert not one(3).agrees_with(one(4))
+    assert one(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], steps=({"patch": other},)))
+    assert not one(3).agrees_with(Sabotage("TR-H-03", "light", "live", [], profile="rooms.yaml"))
+
+
+@pytest.fixture
+def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
+    """What a proof does, in its order; behave ends well and leaves no results."""
+    found: list[str] = []
+
+    def note(name: str) -> Any:
+        return lambda *_, **__: (found.append(name), nullcontext())[1]  # type: ignore[func-returns-value]
+
+    for name in ("only_awake", "deliver", "remove"):
+        monkeypatch.setattr(delivery, name, note(name))
+    monkeypatch.setattr(delivery, "restore_sizes", lambda _: None)
+    monkeypatch.setattr(bring_up, "add", lambda names, *_: found.extend(f"add {name}" for name in names))
+    monkeypatch.setattr(choice, "settle", MagicMock())
+    monkeypatch.setattr(locks, "cluster_for", lambda *_: nullcontext())
+    monkeypatch.setattr(folders, "new_run_dir", lambda _: tmp_path)
+    monkeypatch.setattr(prove, "keep_proof", lambda *proof: found.append(f"proof {proof}"))
+
+    def behave(arguments: list[str], environment: dict[str, str]) -> int:
+        found.append(f"behave {arguments} {environment['HOLDFAST_PROFILE']}")
+        return 0
+
+    monkeypatch.setattr(run, "behave", behave)
+    monkeypatch.setenv("HOLDFAST_PROFILE", "orders.yaml")
+    return found
+
+
+def test_a_proof_is_run_with_the_profile_of_its_system(told: list[str]) -> None:
+    assert prove.prove(["TR-H-01"], home=SYSTEMS) == 0
+    assert told == [
+        "only_awake",
+        *("remove", "deliver", "behave [] two-rooms", "remove"),
+        "proof ('TR-H-01', True, [])",
+        "deliver",  # the healthy system, once after all its variants
+    ]
+
+
+def test_a_part_of_the_scenarios_can_be_run_and_is_no_proof(told: list[str]) -> None:
+    assert main(["prove", "JS-H-12", "JS-H-06", "features/jewelry-shop/selling", "--tags", "@smoke"]) == 0
+    assert "behave ['features/jewelry-shop/selling', '--tags', '@smoke'] jewelry-shop" in told
+    assert not [one for one in told if one.startswith("proof")]
+
+
+def test_when_several_together_are_red_each_is_to_be_tried_alone(
+    told: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(prove, "outcomes", lambda _: {"JS-206": Outcome(["passed", "failed"], ["why"])})
+    assert prove.prove(["JS-H-12", "JS-H-06"]) == 1
+    assert told.index("add metrics-server") < told.index("deliver"), "a skipped scenario proves nothing"
+    said = capsys.readouterr().err
+    assert 'holdfast prove JS-H-12 --tags "@JS-206"; holdfast prove JS-H-06 --tags "@JS-206"' in said
+    assert not [one for one in told if one.startswith("proof")], "nobody knows which of them it was"

@@ -1,0 +1,237 @@
+"""Small set-ups of a kind that users have: each describes itself completely, and is there only when it is asked for."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+import yaml
+
+from holdfast import cli
+from holdfast.base.errors import ExitCode
+from holdfast.base.progress import Steps
+from holdfast.clusters import choice
+from holdfast.clusters.base import ClusterStatus
+from holdfast.profiles import known_profiles, load_profile
+from holdfast.profiles.actions import placeholders
+from holdfast_lab import delivery, kubectl, manifests, systems
+from holdfast_lab.embedded import system_images
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.systems import ALL, LABEL, SETUPS, System
+
+SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda one: one.name)
+Object = dict[str, Any]
+
+
+def _files(setup: System) -> Iterator[Object]:
+    """Every object of the set-up, and every patch of one."""
+    return _in_folder(setup.kustomization)
+
+
+def _in_folder(folder: Path) -> Iterator[Object]:
+    kustomization = yaml.safe_load((folder / "kustomization.yaml").read_text())
+    patches = [patch["path"] for patch in kustomization.get("patches", []) if "path" in patch]
+    for name in [*(one for one in kustomization["resources"] if one != manifests.MODULE), *patches]:
+        file = folder / name
+        for document in _in_folder(file) if file.is_dir() else yaml.safe_load_all(file.read_text()):
+            yield from document if isinstance(document, list) else [document]
+    for made in kustomization.get("configMapGenerator", []):
+        yield {"kind": "ConfigMap", "metadata": {"name": made["name"]}}
+
+
+def _workloads(setup: System) -> dict[str, Object]:
+    """Whatever has instances, by kind and name; the kind Cluster is that of an operator, who makes the pods himself."""
+    kinds = ("Deployment", "StatefulSet", "Cluster")
+    found = [one for one in _files(setup) if one.get("kind") in kinds and one["metadata"]["name"] != "any"]
+    return {f"{one['kind']}/{one['metadata']['name']}": one for one in found}
+
+
+def _size(workload: Object) -> int:
+    spec = workload["spec"]
+    return int(spec.get("instances") or spec.get("replicas", 1))
+
+
+def _named(part: Any, key: str) -> Iterator[Any]:
+    """Whatever stands under this key, at any depth."""
+    if isinstance(part, list):
+        for one in part:
+            yield from _named(one, key)
+    elif isinstance(part, dict):
+        yield from [part[key]] if key in part else []
+        for one in part.values():
+            yield from _named(one, key)
+
+
+def _added(files: Iterable[Object], key: str) -> list[Object]:
+    """The list that patches put under this key of a pod."""
+    return [one for patch in files if patch.get("path") == f"/spec/template/spec/{key}" for one in patch["value"]]
+
+
+def _containers(setup: System, workload: Object) -> list[Object]:
+    pod = workload["spec"].get("template", {"spec": {"containers": [workload["spec"]]}})["spec"]
+    return pod.get("containers") or _added(_files(setup), "containers")
+
+
+@SETUP
+def test_its_profile_describes_what_is_delivered(setup: System) -> None:
+    profile, workloads = load_profile(setup.name), _workloads(setup)
+    assert profile.cluster.namespace == setup.namespace
+    services = {one["metadata"]["name"] for one in _files(setup) if one.get("kind") == "Service"}
+    for entry in profile.entries.values():
+        assert sum(_size(workloads[f"{entry.kind}/{name}"]) for name in entry.names) == entry.least
+        assert entry.kind == "Cluster" or services >= set(entry.services)  # an operator makes the Services, too
+    whole = profile.model_dump()
+    passwords = [one for key in ("secret", "password") for one in _named(whole, key) if isinstance(one, str)]
+    passwords += [one.removeprefix("secret:") for one in placeholders(whole) if one.startswith("secret:")]  # of actions
+    made = {f"{name}/{key}" for name, keys in setup.secrets.items() for key in keys}
+    assert made >= {place for place in passwords if place}
+
+
+@SETUP
+def test_a_delivery_waits_for_every_workload(setup: System) -> None:
+    made = {
+        f"Pod/{one['metadata']['name']}-{number}": name
+        for name, one in _workloads(setup).items()
+        if one["kind"] == "Cluster"
+        for number in range(1, _size(one) + 1)
+    }
+    assert set(setup.delivery["wait_for"]) == (set(_workloads(setup)) - set(made.values())) | set(made)
+
+
+@SETUP
+def test_whatever_a_pod_takes_is_there(setup: System) -> None:
+    files = list(_files(setup))
+    taken = {(one["name"], one["key"]) for one in _named(files, "secretKeyRef")}
+    whole = [one["name"] for one in _named(files, "secret") if "name" in one]  # an operator takes all of it
+    taken |= {(name, key) for name in whole for key in setup.secrets[name]}
+    made = {(name, key) for name, keys in setup.secrets.items() for key in keys}
+    leaves = {name for name, key in made if key == "leaf"}  # for an Ingress, as it is or sabotaged
+    assert taken == {(name, key) for name, key in made if name not in leaves and key != "ca.crt"}
+    shown = {one["secretName"] for entries in _named(files, "tls") if isinstance(entries, list) for one in entries}
+    assert shown | {one["name"] for entries in _named(files, "certificateRefs") for one in entries} <= leaves
+    settings = {one["metadata"]["name"] for one in files if one.get("kind") == "ConfigMap"}
+    lists = (*_named(files, "volumes"), _added(files, "volumes"))
+    volumes = [one["configMap"] for some in lists for one in some if "configMap" in one]
+    assert {one["name"] for one in (*_named(files, "configMapRef"), *volumes)} == settings
+    common = system_images.entries(system_images.COMMON)
+    entries = system_images.entries(setup.folder)
+    built = [*entries, *(common[name] for entry in entries for name in entry.get("common", []))]
+    names = {name for entry in built for name in entry.get("names", [])}
+    images = {image for image in _named(files, "image") if not image.startswith("localhost/")}  # the cluster's own
+    assert {f"docker.io/{image}" for image in images} <= names
+
+
+@SETUP
+def test_it_is_small_enough_to_live_beside_a_reference_system(setup: System) -> None:
+    asked = [
+        int(container["resources"]["requests"]["cpu"].removesuffix("m")) * _size(one)
+        for one in _workloads(setup).values()
+        for container in _containers(setup, one)
+    ]
+    assert 0 < sum(asked) <= 100  # thousandths of a processor; some 200 are free beside all reference systems
+
+
+def test_nobody_who_does_not_name_a_setup_means_it() -> None:
+    setups = set(systems.known(SETUPS))
+    assert setups
+    assert setups.isdisjoint([*systems.known(), *known_profiles()])
+
+
+def test_a_setup_is_found_by_its_name_and_where_it_lives() -> None:
+    patroni = System("patroni", SETUPS)
+    assert systems.among(["patroni", "postgres", "jewelry-shop"]) == [patroni, System("jewelry-shop")]
+    assert systems.living_in("databases") == patroni
+    assert patroni.option == "--with patroni"
+    assert systems.living_in("jewelry-shop") == System("jewelry-shop")
+    assert systems.living_in("somebody-elses") is None
+
+
+def test_an_unknown_setup_is_refused_with_those_that_there_are(capsys: pytest.CaptureFixture[str]) -> None:
+    assert cli.main(["up", "--with", "patrony"]) == ExitCode.UNKNOWN_SYSTEM
+    told = capsys.readouterr().err
+    assert "There is no set-up called 'patrony'. Choose one of: " in told
+    assert "patroni" in told
+
+
+@pytest.mark.parametrize(
+    ("words", "names"),
+    [
+        ("", "jewelry-shop"),
+        ("--with patroni", "patroni"),
+        ("--with patroni --with sentinel", "patroni sentinel"),
+        ("--system hello-dd --with patroni", "hello-dd patroni"),
+    ],
+)
+def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    built: list[System] = []
+    monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
+    monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
+    monkeypatch.setattr(delivery, "archives", lambda wanted, *_: built.extend(wanted))
+    monkeypatch.setattr(delivery, "deliver_all", lambda *_: None)
+    monkeypatch.setattr(EmbeddedProvider, "up", lambda _, __, archives: archives())
+    assert cli.main(["up", *words.split()]) == ExitCode.OK
+    assert [one.name for one in built] == names.split()
+
+
+def test_a_setup_is_removed_without_its_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    removed: list[System] = []
+    monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
+    monkeypatch.setattr(delivery, "remove", lambda one, _: removed.append(one))
+    monkeypatch.setattr(EmbeddedProvider, "down", lambda *_, **__: pytest.fail("the cluster is to stay"))
+    assert cli.main(["down", "--with", "patroni"]) == ExitCode.OK
+    assert removed == [System("patroni", SETUPS)]
+
+
+def test_the_status_says_who_is_there_and_who_sleeps(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    where = MagicMock()
+    where.platform.status.return_value = ClusterStatus("embedded", running=True, summary="ready")
+    sleeping = {"metadata": {"annotations": {delivery.AWAKE_SIZE: "3"}}}
+    where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
+    monkeypatch.setattr("holdfast.observer.agents.open_observer", lambda _: [])
+    monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])
+    monkeypatch.setattr(choice, "settle", lambda _: where)
+    monkeypatch.setattr(systems, "delivered", lambda _: {"jewelry-shop": "jewelry-shop", "patroni": "databases"})
+    assert cli.main(["status"]) == ExitCode.OK
+    shop, patroni, fault = capsys.readouterr().out.splitlines()[1:]
+    assert "broken on purpose by run r1: db-0" in fault
+    assert "jewelry-shop  awake" in shop
+    assert "patroni  asleep" in patroni
+
+
+def test_setups_that_are_not_wanted_sleep(monkeypatch: pytest.MonkeyPatch) -> None:
+    done: list[str] = []
+    monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {one.name}" for one in of))
+    monkeypatch.setattr(delivery, "deliver", lambda one, *_: done.append(f"deliver {one.name}"))
+    monkeypatch.setattr(delivery._Delivery, "is_well", lambda _: False)
+    patroni, others = System("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
+    delivery.deliver_all([System("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
+    assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]
+
+
+def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monkeypatch: pytest.MonkeyPatch) -> None:
+    asked: list[str] = []
+    operator = {"kind": "Deployment", "metadata": {"name": "operator", "labels": {LABEL: "cnpg"}}}
+    operator["spec"] = {"replicas": 1, "selector": {"matchLabels": {LABEL: "cnpg"}}}
+
+    def answer(_: object, arguments: list[str], **__: object) -> str:
+        asked.append(" ".join(arguments))
+        return json.dumps({"items": [operator]})
+
+    monkeypatch.setattr(kubectl, "run", answer)
+    delivery.put_to_sleep([System("cnpg", SETUPS)], EmbeddedProvider(), Steps())
+    first, then = asked[-2:]
+    assert "wait --for=delete pods operator --timeout" in first
+    assert "delete pods --ignore-not-found orders-1 orders-2 orders-3" in then
+
+
+def test_what_only_an_operator_understands_is_told_apart() -> None:
+    named: Object = {"kind": "CustomResourceDefinition", "metadata": {}, "spec": {"names": {"kind": "Cluster"}}}
+    cluster, space = {"kind": "Cluster", "metadata": {"namespace": "a"}}, {"kind": "Namespace", "metadata": {}}
+    assert manifests.of_kinds_of_its_own([named, cluster, space]) == [cluster]
+    assert manifests.outside_of_namespaces([named, cluster, space]) == [named]

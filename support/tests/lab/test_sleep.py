@@ -1,0 +1,81 @@
+"""Systems are put to sleep and woken with the sizes that they had."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from holdfast.base.progress import Steps
+from holdfast.clusters.existing import ExistingProvider
+from holdfast_lab import delivery
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.systems import LABEL
+from support.tests.lab import test_delivery
+from support.tests.lab.test_delivery import ROOMS, SHOP, FakeKubectl
+
+asked = test_delivery.asked
+
+
+def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
+    metadata = {"name": name, "annotations": annotations, "labels": {} if name == "guest" else {LABEL: ROOMS.name}}
+    return {
+        "kind": "Deployment",
+        "metadata": metadata,
+        "spec": {"replicas": size, "selector": {"matchLabels": {"app": name}}},
+    }
+
+
+def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
+    asked.workloads = [
+        _workload_of("hall", 2),
+        _workload_of("attic", 0, **{delivery.AWAKE_SIZE: "3"}),
+        _workload_of("guest", 1),
+    ]
+    delivery.put_to_sleep([ROOMS], EmbeddedProvider(), Steps())
+    patches = [words for words in asked.asked if " patch " in words]
+    assert len(patches) == 1, "who sleeps already keeps the size of before, and a guest is left alone"
+    assert '{"annotations": {"holdfast.dev/awake-size": "2"}}, "spec": {"replicas": 0}}' in patches[0]
+    assert "wait --for=delete pods hall-1 --timeout" in asked.asked[-1]
+
+
+def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(delivery._Delivery, "wait", lambda one: asked.asked.append(f"(waited for {one.system.name})"))
+    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
+    delivery.wake([ROOMS], EmbeddedProvider(), Steps())
+    patches = [words for words in asked.asked if " patch " in words]
+    assert len(patches) == 1
+    assert '{"annotations": {"holdfast.dev/awake-size": null}}, "spec": {"replicas": 2}}' in patches[0]
+    assert asked.asked[-1] == "(waited for two-rooms)"
+    asked.workloads = [_workload_of("hall", 2)]
+    delivery.wake([ROOMS], EmbeddedProvider(), Steps())
+    assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
+
+
+def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
+    monkeypatch.setattr(delivery._Delivery, "_parts", [])
+    one = delivery._Delivery(ROOMS, EmbeddedProvider())
+    assert (one.not_ready(), one.not_ready(awake=True)) == ([], ["hall is asleep"])
+
+
+def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
+    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
+
+    def look(_: object) -> bool:
+        asked.asked.append("(looked)")
+        return True
+
+    monkeypatch.setattr(delivery._Delivery, "as_delivered", look)
+    monkeypatch.setattr(delivery._Delivery, "wait", lambda _: asked.asked.append("(waited)"))
+    monkeypatch.setattr(delivery._Delivery, "not_ready", lambda _: [])
+    delivery.deliver(ROOMS, EmbeddedProvider(), Steps())
+    assert '"replicas": 2' in asked.asked[-3]
+    assert asked.asked[-2:] == ["(looked)", "(waited)"]
+
+
+def test_on_a_platform_that_is_not_ours_nothing_is_put_to_sleep(asked: FakeKubectl) -> None:
+    asked.workloads = [_workload_of("hall", 2)]
+    with delivery.only_awake(SHOP, ExistingProvider([], ""), Steps()):
+        delivery.put_to_sleep([ROOMS], ExistingProvider([], ""), Steps())
+    assert asked.asked == []

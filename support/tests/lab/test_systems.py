@@ -1,0 +1,92 @@
+"""Reference systems: which there are, which a cluster has, and what their images come from."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+import yaml
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.progress import Steps
+from holdfast.clusters.base import ImageArchive
+from holdfast.profiles import load_profile
+from holdfast_lab import delivery, systems
+from holdfast_lab.embedded import images, programs, system_images
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.embedded.platform import EmbeddedProvider
+from holdfast_lab.systems import System
+from support.tests.acceptance.conftest import SYSTEMS
+
+
+def test_a_system_is_chosen_by_its_name_or_all_are() -> None:
+    assert systems.named("jewelry-shop") == [System("jewelry-shop")]
+    assert systems.named("all", SYSTEMS) == [System("two-rooms", SYSTEMS)]
+    with pytest.raises(Refusal, match="Choose one of: two-rooms, all") as refused:
+        systems.named("jewelry-shop", SYSTEMS)
+    assert refused.value.exit_code == ExitCode.UNKNOWN_SYSTEM
+
+
+def test_variants_are_put_on_top_of_the_manifests() -> None:
+    with System("jewelry-shop").as_variant("JS-H-05", "JS-H-06", "JS-H-12").with_variants() as folder:
+        made = yaml.safe_load((folder / "kustomization.yaml").read_text())
+        (manifests,), layers = made["resources"], [(folder / layer).resolve().name for layer in made["components"]]
+        assert (folder / manifests / "kustomization.yaml").exists()
+    assert (made["namespace"], layers) == ("jewelry-shop-b", ["JS-H-06", "JS-H-12"])
+    assert not folder.exists()
+
+
+def test_a_profile_has_what_all_variants_say_differently(tmp_path: Path) -> None:
+    shop = System("jewelry-shop")
+    assert shop.as_variant("JS-H-12").profile(tmp_path) == "jewelry-shop"
+    usual, changed = load_profile(shop.name), load_profile(shop.as_variant("JS-H-05", "JS-H-14").profile(tmp_path))
+    assert (changed.cluster.namespace, changed.own["served_by_header"]) == ("jewelry-shop-b", False)
+    assert (changed.entries, changed.own["drafts"]) == (usual.entries, usual.own["drafts"])
+
+
+def test_only_reference_systems_are_delivered() -> None:
+    assert systems.among(["orders", "jewelry-shop", "all", "/home/me/orders.yaml"]) == [System("jewelry-shop")]
+
+
+def test_a_cluster_tells_which_systems_live_in_it() -> None:
+    cluster = MagicMock()
+    cluster.list.return_value = [{"metadata": {"name": "rooms-b", "labels": {systems.LABEL: "two-rooms"}}}]
+    assert systems.delivered(cluster) == {"two-rooms": "rooms-b"}
+    cluster.list.assert_called_once_with("namespaces", labels=systems.LABEL)
+
+
+def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch) -> None:
+    def built(name: str, recipes: object, key: str, folders: Folders, *_: object, **__: object) -> ImageArchive:
+        return ImageArchive(folders.archives / f"{name}-{key}.tar", key)
+
+    monkeypatch.setattr(images, "archive", built)
+    shop = [System("jewelry-shop")]
+    found = delivery.archives(shop * 2, EmbeddedProvider(), Steps())
+    assert [archive.family for archive in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
+    assert system_images.archives(System("two-rooms", SYSTEMS).folder, Steps()) == []
+
+
+def test_an_image_is_made_anew_when_the_common_one_below_it_changes(tmp_path: Path) -> None:
+    (tmp_path / "Containerfile").write_text("# Ours.\nFROM localhost/holdfast/services:1\nCOPY app /app\n")
+    made = system_images.recipe(tmp_path, {"names": ["ours:1"], "containerfile": "Containerfile"})
+    assert made.base is not None
+    assert made.base.names == ["localhost/holdfast/services:1"]
+    assert made.base.base is None, "below it is only the platform's own"
+    changed = replace(made, base=replace(made.base, containerfile="FROM scratch"))
+    assert changed.key() != made.key()
+
+
+def test_an_archive_is_made_anew_when_an_image_gets_one_more_name(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
+    one = images.Recipe(["ours:1"], "FROM scratch")
+    both = replace(one, names=["ours:1", "ours:blue"])
+    assert system_images._archive("ours", [one], Steps()) != system_images._archive("ours", [both], Steps())
+
+
+def test_an_image_may_bring_a_program_of_the_platform() -> None:
+    entry = {"names": [], "containerfile": "images/jaeger/Containerfile", "program": "jaeger"}
+    made = system_images.recipe(system_images.COMMON, entry)
+    assert made.program == programs.JAEGER
+    assert made.key() != replace(made, program=None).key()

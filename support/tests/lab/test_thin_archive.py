@@ -1,0 +1,63 @@
+"""Nodes import only the layers that they lack."""
+
+import hashlib
+import io
+import json
+import tarfile
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.clusters.base import ImageArchive
+from holdfast.programs.commands import CommandFailed
+from holdfast_lab.embedded.cluster import Cluster
+from holdfast_lab.embedded.thin_archive import BLOBS, for_store
+
+TAGS = ["docker.io/a/shop:1", "docker.io/a/shop:blue"]
+
+
+def sha(data):
+    return hashlib.sha256(data).hexdigest()
+
+
+@pytest.fixture
+def archive(tmp_path):
+    layers, config = {f"{sha(one)}.tar": one for one in (b"base", b"own")}, f"{sha(b'{}')}.json"
+    manifest = json.dumps([{"Config": config, "RepoTags": TAGS, "Layers": [*layers]}]).encode()
+    with tarfile.open(tmp_path / "shop.tar", "w") as made:
+        for name, data in {**layers, config: b"{}", "manifest.json": manifest}.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(data)
+            made.addfile(entry, io.BytesIO(data))
+    return tmp_path / "shop.tar"
+
+
+@pytest.fixture
+def store(tmp_path):
+    (tmp_path / "containerd" / BLOBS).mkdir(parents=True)
+    (tmp_path / "containerd" / BLOBS / sha(b"base")).touch()
+    return tmp_path / "containerd"
+
+
+def test_a_layer_that_is_there_is_named_but_not_sent(archive, store):
+    with for_store(archive, store) as name, tarfile.open(archive.with_name(name)) as thin:
+        files = {one.name.replace("blobs/sha256/", "sha256:"): thin.extractfile(one).read() for one in thin}
+    index = json.loads(files["index.json"])["manifests"]
+    assert [one["annotations"]["io.containerd.image.name"] for one in index] == TAGS
+    manifest = json.loads(files[index[0]["digest"]])
+    assert [(one["size"], files.get(one["digest"])) for one in manifest["layers"]] == [(4, None), (3, b"own")]
+    assert files[manifest["config"]["digest"]] == b"{}"
+    assert not archive.with_name(name).exists()
+
+
+def test_an_empty_store_gets_the_archive_itself(archive, tmp_path):
+    with for_store(archive, tmp_path / "new") as name:
+        assert name == archive.name
+
+
+def test_the_whole_archive_follows_when_a_layer_was_collected_meanwhile(archive, store):
+    machines = MagicMock()
+    machines.folders.node.return_value = store.parent
+    machines.podman.exec.side_effect = [CommandFailed(["ctr"], 1, "content digest sha256:ab: not found"), ""]
+    Cluster(machines)._import(MagicMock(), ImageArchive(archive, ""))
+    assert [call.args[1][-1].endswith("/shop.tar") for call in machines.podman.exec.call_args_list] == [False, True]

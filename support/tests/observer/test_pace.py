@@ -1,0 +1,211 @@
+"""Traffic goes as fast as its target takes without strain, and yields to a rate limit."""
+
+import asyncio
+import os
+import socket
+import threading
+import time
+from dataclasses import replace
+from http.server import BaseHTTPRequestHandler
+
+import pytest
+
+from holdfast.base.waiting import Unknown
+from holdfast.checks import sample
+from holdfast.checks import served as judged
+from holdfast.checks.web import rate_limits
+from holdfast.checks.workloads import fault_window, rollout
+from holdfast.clients.http import Call
+from holdfast.observer.agent import runs
+from holdfast.observer.agent.names import RecentNames
+from holdfast.observer.agent.pace import Pace
+from holdfast.observer.observer import Observer
+from holdfast.report.folders import RUN_DIR_VARIABLE
+from holdfast.scenario import traffic
+from holdfast.verdicts.attempts import Attempt
+from support.tests.checks.web.test_any_website import PROFILE, world_of
+from support.tests.checks.web.test_release_watched import Watched
+from support.tests.fakes.certificates import served
+from support.tests.journeys.closed_loop import closed_loop
+from support.tests.observer.test_settling import SALES, Run
+
+PAGE = ("page", False)
+
+
+def paces(latency, most=300, usual=50, seconds=5):
+    """The pace after so long at a target whose latency depends on the rate, and the highest rate on the way."""
+    pace, now, highest = Pace(usual), 0.0, 0.0
+    pace.allow(most, now, dense=False)
+    while now < seconds:
+        rate = usual * (pace.steady + pace.extra)
+        now, highest = now + 1 / rate, max(highest, rate)
+        pace.served(PAGE, now, now + latency(rate))
+    return pace, highest
+
+
+def test_a_quick_target_gets_the_cap_and_no_more():
+    pace, highest = paces(lambda _: 0.002)
+    assert (highest, pace.extra) == (300, 5)
+
+
+def test_a_distant_target_is_not_taken_for_a_strained_one():
+    assert paces(lambda _: 0.08)[1] == 300
+
+
+def test_a_fault_meets_only_a_rate_that_was_served_without_strain():
+    pace, highest = paces(lambda rate: 0.01 if rate <= 120 else 0.2)
+    pace.allow(300, 6.0, dense=True)
+    assert highest <= 240
+    assert 100 <= 50 * (1 + pace.extra) <= 120
+
+
+@pytest.mark.parametrize(("latency", "thinned"), [(0.002, False), (0.2, True), (2, False)], ids=str)
+def test_during_a_fault_only_slow_errors_thin_it_out_and_not_silence(latency, thinned):
+    pace, _ = paces(lambda _: 0.002)
+    pace.allow(300, 6.0, dense=True)
+    for moment in range(7, 40):
+        pace.failed(PAGE, moment, moment + latency)
+    assert pace.extra == (0 if thinned else 5)
+    for moment in range(50, 80):
+        pace.served(PAGE, moment, moment + 0.002)
+    assert pace.extra == 5
+
+
+def test_an_error_without_a_fault_halves_it_for_good_but_leaves_the_steady_rate():
+    pace, _ = paces(lambda _: 0.002)
+    pace.failed(PAGE, 6.0, 6.0)
+    pace.allow(300, 7.0, dense=True)
+    assert (pace.steady, pace.extra) == (1, 2)
+    for moment in range(8, 20):
+        pace.allow(300, moment, dense=False)
+        pace.failed(PAGE, moment, moment)
+    assert (pace.steady, pace.extra) == (1, 0)
+
+
+def test_429_lowers_the_steady_rate_once_for_each_burst_and_not_below_five():
+    pace = Pace(50)
+    for _ in range(10):
+        pace.throttled(1.0, 1.1)
+    assert pace.steady == 0.6
+    for moment in range(2, 20):
+        pace.throttled(moment, moment)
+    assert 50 * pace.steady == 5
+
+
+def quick_row(seconds):
+    """Ten steady attempts a second, and ninety between them."""
+    times = [number / 100 for number in range(int(seconds * 100))]
+    made = [Attempt(SALES, number, at, at, at + 0.005, "ok") for number, at in enumerate(times)]
+    return [replace(one, extra="dense") if one.seq % 10 else one for one in made]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "spent", "settled"), [(4, True, False), (6, True, True), (19, False, False), (21, False, True)]
+)
+def test_extra_attempts_shorten_the_watch_only_when_the_fault_is_spent(seconds, spent, settled):
+    writers = traffic.Traffic(Run(quick_row(seconds)), "ledger", SALES)
+    assert (writers._in_a_row(0.0, lambda: spent) >= writers.needed) is settled
+
+
+class Limited(BaseHTTPRequestHandler):
+    """A token bucket. It gains nothing from requests of `runs` that a slow host makes later than planned."""
+
+    runs = list
+    rate, tokens, filled, refused, lock = 0.0, 0.0, 0.0, 0, threading.Lock()
+
+    def do_GET(self):
+        with Limited.lock:
+            now = time.monotonic()
+            passed = min([now - Limited.filled, *(1 / run._rates()["looks"] for run in Limited.runs())])
+            Limited.tokens, Limited.filled = min(5, Limited.tokens + passed * Limited.rate), now
+            allowed = Limited.tokens >= 1
+            Limited.tokens, Limited.refused = Limited.tokens - allowed, Limited.refused + (not allowed)
+        self.send_response(200 if allowed else 429)
+        self.send_header("Content-Length", "5")
+        self.end_headers()
+        self.wfile.write(b"Notes")
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture
+def limited(tmp_path, monkeypatch):
+    """Makes the world of a real server with this rate limit, which the real observer watches."""
+    monkeypatch.setattr(fault_window, "_KNOWN_S", 1.5)
+    monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
+    monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path / "run"))
+    home = Watched(tmp_path)
+    monkeypatch.setattr(Limited, "runs", lambda: [run for run in list(home.runs._live.values()) if run.running])
+    with closed_loop(), served(Limited, None) as port:
+
+        def make(rate, more=""):
+            Limited.rate, Limited.refused, Limited.filled, Limited.tokens = rate, 0, 0.0, 0.0
+            text = PROFILE.replace("notes:8000", f"127.0.0.1:{port}").replace("[front, server]", "[server]")
+            world = world_of(tmp_path, home, f"{text}\n{more}")
+            world.installation._observer = lambda: Observer(home.as_cluster())
+            return world
+
+        yield make
+        home.loop.call_soon_threadsafe(home.runs.close)
+    home.loop.call_soon_threadsafe(home.loop.stop)
+
+
+def look(world, needed):
+    looking = world.installation.customers("looking at pages")
+    traffic.begin(world, replace(looking, needed=needed, needed_in_release=needed, needed_in_effect=5))
+    return world.traffic
+
+
+def test_a_website_with_a_rate_limit_is_not_red_for_it(limited):
+    world = limited(20)
+    visitors = look(world, 40)
+    world.things.put(rollout.release(world))
+    seen = judged.served(world)
+    assert Limited.refused
+    assert seen.everybody.failed == 0
+    assert seen.requests >= 40
+    assert visitors.run.journal.rates["looks"] <= 20
+    assert "most_per_second" in visitors.rate_limit()[0]
+
+
+def test_the_profile_caps_the_steady_rate_too(limited):
+    visitors = look(limited(1000, "most_per_second: 20"), 30)
+    visitors.warm_up(20)
+    attempts = visitors.stop().attempts()
+    assert not any(one.extra for one in attempts)
+    assert attempts[20].planned - attempts[0].planned == pytest.approx(1.0, abs=0.001)
+
+
+def test_single_requests_wait_for_a_rate_limit(limited):
+    answers = limited(20).installation.website.send_all([Call("GET", "/")] * 20, 8)
+    assert Limited.refused
+    assert [one.status for one in answers] == [200] * 20
+
+
+def test_a_website_that_answers_only_429_is_not_judged(limited, monkeypatch):
+    monkeypatch.setattr(rate_limits, "_PATIENCE_S", 0.6)
+    with pytest.raises(Unknown, match=r"with 429 .*exempt the observer"):
+        limited(0).installation.customers("looking at pages")
+
+
+def test_extra_attempts_never_wait_for_a_name_and_reuse_only_a_single_address(monkeypatch):
+    known = {"service": ["10.0.0.1"], "headless": ["10.0.0.2", "10.0.0.3"]}
+    monkeypatch.setattr(socket, "getaddrinfo", lambda host, *_: [(0, 0, 0, "", (one, 0)) for one in known[host]])
+
+    async def story():
+        names = RecentNames()
+        first = [names.address(name) for name in known]
+        await asyncio.gather(*names._lookups)
+        return first, [names.address(name) for name in known]
+
+    assert asyncio.run(story()) == (["service", "headless"], ["10.0.0.1", "headless"])
+
+
+def test_old_journals_make_room_oldest_first(tmp_path, monkeypatch):
+    monkeypatch.setattr(runs, "_KEPT_BYTES", 40)
+    for age in range(3):
+        (file := tmp_path / f"run-{age}.ndjson").write_text('{"event":"end"}\n')
+        os.utime(file, (time.time() - age, time.time() - age))
+    runs.Runs(tmp_path)._forget_old()
+    assert sorted(file.stem for file in tmp_path.iterdir()) == ["run-0", "run-1"]

@@ -1,0 +1,72 @@
+"""The agent with certificates, on kept connections, with datagrams, and as a server that keeps what it hears."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import time
+from collections import deque
+from typing import Any
+
+from holdfast.observer.agent.queries import ask
+from holdfast.observer.agent.web import Line, exchange
+from holdfast_lab.secret_values import missing
+from support.tests.fakes.observers_fakes import http, played
+
+MADE = missing({"ca": {"crt": "authority"}, "own": {"leaf": {"name": "door", "for": ["server"]}}}, {}, "test")
+DOOR = {"certificate": MADE["own"]["tls.crt"], "key": MADE["own"]["tls.key"]}
+
+
+async def called_as(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
+    place = await ask({"kind": "listen", "seconds": 10, "towards": "127.0.0.1", "tls": DOOR, "json": {"a": 1}})
+    url, tls = f"https://{place['address']}:{place['port']}/in", {"authority": MADE["ca"]["crt"], "name": name}
+    answer = await ask({"kind": "http", "url": url, "method": "POST", "text": "{broken", "tls": tls})
+    return answer, await ask({"kind": "heard", "port": place["port"]})
+
+
+def test_who_proves_its_name_gets_the_request_as_it_was_written() -> None:
+    answer, heard = asyncio.run(called_as("door"))
+    assert answer["text"] == '{"a": 1}'
+    assert [(one["line"], one["body"]) for one in heard["requests"]] == [("POST /in HTTP/1.1", "{broken")]
+
+
+def test_who_has_another_name_is_greeted_and_gets_nothing() -> None:
+    answer, heard = asyncio.run(called_as("window"))
+    assert "CERTIFICATE_VERIFY_FAILED" in answer["error"]
+    assert (heard["greetings"], heard["requests"]) == (1, [])
+
+
+def test_a_connection_is_kept_until_the_other_side_says_that_it_ends() -> None:
+    connections = []
+
+    async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        connections.append(writer)
+        await http(200)(reader, writer)
+        await http(200, headers={"Connection": "close"})(reader, writer)
+
+    async def story(port: int) -> list[int]:
+        kept = deque[Line]()
+        return [(await exchange(f"http://127.0.0.1:{port}/", "GET", {}, None, 5, kept=kept)).status for _ in range(4)]
+
+    assert played(story, talk) == [200] * 4
+    assert len(connections) == 2
+
+
+def test_a_datagram_is_sent_at_its_moment_and_answered() -> None:
+    class Echo(asyncio.DatagramProtocol):
+        def connection_made(self, transport: Any) -> None:
+            self.transport = transport
+
+        def datagram_received(self, data: bytes, addr: Any) -> None:
+            self.transport.sendto(data.upper(), addr)
+
+    async def story(at: float) -> dict[str, Any]:
+        line, _ = await asyncio.get_running_loop().create_datagram_endpoint(Echo, ("127.0.0.1", 0))
+        host, port = line.get_extra_info("sockname")
+        answer = await ask({"kind": "udp", "host": host, "port": port, "message": "aGk=", "at": at})
+        line.close()
+        return answer
+
+    at = time.time() + 0.2
+    assert base64.b64decode(asyncio.run(story(at))["message"]) == b"HI"
+    assert time.time() >= at

@@ -1,0 +1,217 @@
+"""The layout's rules: imports go one way, each technology stays in its folder, and files stay small."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache
+from pathlib import PurePosixPath as Name
+
+import pytest
+
+from holdfast.base.paths import shipped_dir
+
+Files = Mapping[str, str]  # path below support/, or below the checkout for steps/ -> text
+
+# Low to high. A module imports only from its own folder and from lower layers, not from a neighbour.
+_LAYERS = (
+    "base",
+    "kube findings",
+    "clients profiles",
+    "observer",
+    "clusters",
+    "faults report",
+    "scenario",
+    "workloads quota calls",
+    "autoscaler web",
+    "configuration",
+    "discovery",
+    "stores",
+    "checks",
+    "runner",
+    "__init__ init upgrade cluster_commands profile_commands",
+    "cli",
+)
+_LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.split()}
+_TEMPLATE = "holdfast/init/template/"  # a team's files, which use the public API
+_SHARED = ("common", "setups")  # folders beside the examples
+_EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
+
+_OLD_NAMES = "holdfast/upgrade/"  # tables of earlier releases: may name stores and examples
+# File -> why its code may name a store or manager outside that one's folder.
+_MAY_NAME_STORES = {
+    "holdfast/observer/observer.py": "sends RESP queries to the agent",
+    "holdfast/observer/agent/queries.py": "answers them; RESP is a wire protocol, as HTTP and gRPC are",
+    "holdfast/observer/agent/resp.py": "the RESP client",
+    "holdfast_lab/embedded/programs.py": "the Go packages that the embedded cluster compiles",
+}
+_FILE = 400  # lines
+
+
+@cache
+def checkout() -> Files:
+    root, found = shipped_dir(), {}
+    for file in (*(root / "steps").rglob("*"), *(root / "support").rglob("*")):
+        if file.suffix in (".py", ".yaml", ".feature", ".ini") and not any(
+            part.startswith(".") for part in file.relative_to(root).parts
+        ):
+            found[file.relative_to(root).as_posix().removeprefix("support/")] = file.read_text(encoding="utf-8")
+    return found
+
+
+def _below(files: Files, folder: str, suffix: str = ".py") -> Files:
+    return {path: text for path, text in files.items() if path.startswith(folder) and path.endswith(suffix)}
+
+
+def _examples(files: Files) -> set[str]:
+    return {Name(path).parts[1] for path in _below(files, "holdfast_examples/", "/binding/system.py")} - {*_SHARED}
+
+
+def _kinds(files: Files) -> list[Name]:
+    """The folder of each store and manager."""
+    return [Name(path).parent for path in _below(files, "holdfast/stores/", "/kind.py")]
+
+
+@cache
+def _imports(path: str, text: str) -> list[Name]:
+    """As paths. An import under TYPE_CHECKING does not count: a seam must name the type that plugs into it."""
+
+    def below(node: ast.AST) -> Iterator[str]:
+        for child in ast.iter_child_nodes(node):
+            if isinstance(child, ast.Import):
+                yield from (alias.name for alias in child.names)
+            elif isinstance(child, ast.ImportFrom):
+                package = Name(path).parts[: -child.level] if child.level else ()
+                yield from (".".join([*package, *filter(None, [child.module]), alias.name]) for alias in child.names)
+            elif isinstance(child, ast.If) and ast.unparse(child.test) == "TYPE_CHECKING":
+                yield from below(ast.Module(child.orelse, []))
+            elif not isinstance(child, ast.expr):
+                yield from below(child)
+
+    return [Name(*name.split(".")) for name in below(ast.parse(text))]
+
+
+def _edges(files: Files, folder: str) -> Iterator[tuple[Name, Name]]:
+    for path, text in _below(files, folder).items():
+        yield from ((Name(path), imported) for imported in _imports(path, text))
+
+
+def _words(text: str) -> str:
+    """In lower case, with CamelCase, snake_case and hyphens taken apart; PostgreSQL stays one word."""
+    return re.sub(r"[_-]|(?<=[a-z])(?=[A-Z][a-z])", " ", text).lower()
+
+
+def _code(text: str) -> str:
+    """Without comments and docstrings, which may cite a technology as a reason."""
+    tree = ast.parse(text)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+            node.value = ast.Constant(None)
+    return ast.unparse(tree)
+
+
+def without_layer(files: Files) -> list[str]:
+    there = {Name(path).parts[1].removesuffix(".py") for path in _below(files, "holdfast/")}
+    return sorted(there ^ _LAYER.keys())
+
+
+def upward_imports(files: Files) -> Iterator[str]:
+    for path, imported in _edges(files, "holdfast/"):
+        here, (package, there, *_) = path.with_suffix("").parts[1], (*imported.parts, "__init__")
+        if package == "holdfast":
+            there = there if there in _LAYER else "__init__"  # a name of the public API
+            wrong = there != here and _LAYER[there] >= _LAYER.get(here, 0)
+        else:
+            wrong = package.startswith("holdfast_") or package in ("steps", "support")
+        if wrong and not path.is_relative_to(_TEMPLATE):
+            yield f"{path} imports {imported}"
+
+
+def foreign_examples(files: Files) -> Iterator[str]:
+    """An example imports no other and no steps; only a step file that begins with its name imports it."""
+    examples = _examples(files)
+    for path, imported in (*_edges(files, "holdfast_examples/"), *_edges(files, "steps/")):
+        in_steps = path.parts[0] == "steps"
+        other = next((name for name in imported.parts[:2] if name in examples), "")
+        if (other and not path.parts[1].startswith(other)) or (imported.parts[0] == "steps" and not in_steps):
+            yield f"{path} imports {imported}"
+
+
+def foreign_stores(files: Files) -> Iterator[str]:
+    """Within the library a store or manager is reached only through its seam."""
+    kinds = _kinds(files)
+    for path, imported in _edges(files, "holdfast/"):
+        if any(imported.is_relative_to(kind) and not path.is_relative_to(kind) for kind in kinds):
+            yield f"{path} imports {imported}"
+
+
+def named_examples(files: Files) -> Iterator[str]:
+    catalogues = [files[f"holdfast_examples/{name}/sabotages/catalogue.yaml"] for name in _examples(files)]
+    ids = {re.findall(r"\b([A-Z]{2})-S-\d", text)[0] for text in catalogues}  # its own sabotages come first
+    words = re.compile(rf"\b({'|'.join([*map(_words, _examples(files)), *_EXAMPLE_WORDS])})\b")
+    promises = re.compile(rf"\b(?:{'|'.join(ids)})-(?:[A-Z]-)?\d+")
+    for path, text in _below(files, "holdfast/", "").items():
+        if not path.startswith(_OLD_NAMES):
+            yield from (f"{path} names {word}" for word in {*words.findall(_words(text)), *promises.findall(text)})
+
+
+def named_stores(files: Files) -> Iterator[str]:
+    """So no file can list the kinds by hand either."""
+    kinds = _kinds(files)
+    for path, text in _below(files, "holdfast/").items():
+        if not path.startswith((_OLD_NAMES, *_MAY_NAME_STORES)):
+            foreign = [one.name for one in kinds if not Name(path).is_relative_to(one) and one.name in text.lower()]
+            code = _words(_code(text)) if foreign else ""
+            yield from (f"{path} names {name}" for name in foreign if re.search(rf"\b{name}(ql|ctl)?\b", code))
+
+
+def large_files(files: Files) -> list[str]:
+    """The examples' applications and their tests are foreign code."""
+    foreign = re.compile(r"holdfast_examples/\w+/(app|tests|ref_\w+)\b")
+    return [path for path, text in _below(files, "").items() if text.count("\n") > _FILE and not foreign.match(path)]
+
+
+Rule = Callable[[Files], Iterator[str] | list[str]]
+_BREACHES: list[tuple[Rule, str, str]] = [
+    (without_layer, "holdfast/backups/restore.py", ""),
+    (without_layer, "holdfast/backups.py", ""),
+    (upward_imports, "holdfast/kube/new.py", "def late():\n    from holdfast.scenario import world"),
+    (upward_imports, "holdfast/faults/new.py", "import holdfast.report.attach"),
+    (upward_imports, "holdfast/base/new.py", "from ..kube import client"),
+    (upward_imports, "holdfast/checks/new.py", "from holdfast import then"),
+    (upward_imports, "holdfast/runner/new.py", "import holdfast_examples"),
+    (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast_examples.hello_dd import binding"),
+    (foreign_examples, "holdfast_examples/common/binding/new.py", "from holdfast_examples import svetu"),
+    (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from steps import svetu_steps"),
+    (foreign_examples, "steps/new_steps.py", "import holdfast_examples.svetu.binding"),
+    (foreign_stores, "holdfast/stores/redis/new.py", "from holdfast.stores.postgres import cluster"),
+    (foreign_stores, "holdfast/stores/postgres/new.py", "from .managers.patroni import manager"),
+    (foreign_stores, "holdfast/checks/new.py", "from holdfast.stores import redis"),
+    (named_examples, "holdfast/checks/web/new.py", "# as in hello-dd"),
+    (named_examples, "holdfast/checks/web/new.py", "class ShopPage: ..."),
+    (named_examples, "holdfast/runner/new.yaml", "promise: JS-503"),
+    (named_stores, "holdfast/profiles/new.py", "KINDS = ('postgres', 'redis')"),
+    (named_stores, "holdfast/stores/redis/new.py", "title = 'PostgreSQL'"),
+    (named_stores, "holdfast/stores/postgres/new.py", "managed = entry.cnpg"),
+    (large_files, "holdfast_examples/svetu/binding/new.py", "\n" * (_FILE + 1)),
+]
+
+
+@pytest.mark.parametrize("rule", dict.fromkeys(rule for rule, _, _ in _BREACHES))
+def test_the_checkout_keeps_the_rule(rule: Rule) -> None:
+    assert list(rule(checkout())) == []
+
+
+@pytest.mark.parametrize(("rule", "path", "text"), _BREACHES, ids=range(len(_BREACHES)))
+def test_a_breach_is_found(rule: Rule, path: str, text: str) -> None:
+    # Only the files that tell which stores and examples there are: the whole checkout would take a second each.
+    markers = ("/kind.py", "/binding/system.py", "/sabotages/catalogue.yaml")
+    few = {name: text for name, text in checkout().items() if name.endswith(markers)}
+    assert set(rule({**few, path: text})) - set(rule(few))
+
+
+@pytest.mark.parametrize("path", _MAY_NAME_STORES)
+def test_each_exemption_is_still_needed(path: str) -> None:
+    kinds = {name: "" for name in checkout() if name.endswith("/kind.py")}
+    assert list(named_stores({**kinds, str(Name(path).with_name("copy.py")): checkout()[path]}))

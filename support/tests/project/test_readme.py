@@ -1,0 +1,205 @@
+"""What the docs tell a user is true: links, scenarios, steps, commands, profiles, tables and answers."""
+
+from __future__ import annotations
+
+import os
+import re
+import shlex
+import subprocess
+import sys
+import tomllib
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from behave.configuration import setup_parser
+
+from holdfast import cli
+from holdfast.base.errors import ExitCode
+from holdfast.base.feature_files import features_of
+from holdfast.base.paths import project_dir
+from holdfast.profiles import load_profile
+from holdfast.runner.tags import refuse_unknown_tags
+from holdfast.scenario.incident import BACK
+from holdfast.verdicts.attempts import Lateness
+from holdfast.verdicts.downtime import Downtime
+from holdfast.verdicts.verdict import NEEDED, Evidence, judge
+from holdfast_lab import systems
+from support.tests import profile_reference
+from support.tests.patience import HUNG_S
+
+ROOT = project_dir()
+DOCS = ROOT / "support" / "docs"
+FIRST, MAP = ROOT / "README.md", ROOT / "features" / "README.md"
+PAGES = sorted(DOCS.glob("*.md"))
+ALL = [FIRST, MAP, *PAGES]
+
+
+def blocks(file: Path, language: str) -> list[str]:
+    return re.findall(rf"^```{language}\n(.*?)^```", file.read_text(), re.DOTALL | re.MULTILINE)
+
+
+def anchors(file: Path) -> set[str]:
+    """The names under which a page of Markdown can be linked to."""
+    titles = re.findall(r"^#+ (.+)$", file.read_text(), re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", title).strip().lower().replace(" ", "-") for title in titles}
+
+
+@pytest.mark.parametrize("file", ALL, ids=lambda file: str(file.relative_to(ROOT)))
+def test_every_link_and_picture_leads_somewhere(file: Path) -> None:
+    targets = [target for target in re.findall(r"\]\(([^)]+)\)", file.read_text()) if "://" not in target]
+    assert targets
+    for target in targets:
+        path, _, anchor = target.partition("#")
+        there = (file.parent / path).resolve() if path else file
+        assert there.exists(), target
+        assert not anchor or anchor in anchors(there), target
+
+
+def test_the_readme_lists_every_page() -> None:
+    listed = re.findall(r"^\| \[[^]]+\]\(([^)]+)\)", FIRST.read_text(), re.MULTILINE)
+    assert sorted(ROOT / page for page in listed) == sorted([MAP, *PAGES])
+
+
+def test_the_map_has_every_feature_under_its_name() -> None:
+    linked = re.findall(r"^- \[([^]]+)\]\(([^)]+\.feature)\): .+$", MAP.read_text(), re.MULTILINE)
+    there = [(feature.name, str(path.relative_to(MAP.parent))) for path, feature in features_of()]
+    assert sorted(linked) == sorted(there)
+
+
+def holdfast(folder: Path, *words: str, profile: str = "") -> str:
+    """What a command that must succeed prints in this folder."""
+    variables = {**os.environ, "HOLDFAST_PROFILE": profile, "PYTHONPATH": str(folder)}
+    command = [sys.executable, "-m", "holdfast.cli", *words]
+    ran = subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
+    return ran.stdout
+
+
+@pytest.mark.parametrize(
+    ("page", "profile"), [(FIRST, "jewelry-shop"), (MAP, "patroni"), (DOCS / "extending.md", "notes")]
+)
+def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, page: Path, profile: str) -> None:
+    holdfast(tmp_path, "init")
+    (tmp_path / "steps" / "page_steps.py").write_text(blocks(DOCS / "extending.md", "python")[0])
+    text = blocks(page, "gherkin")[0]  # support/tests/journeys runs the README's second
+    whole = text if text.startswith("Feature:") else f"Feature: An example\n{text}"
+    (tmp_path / "features" / "shown.feature").write_text(whole)
+    told = holdfast(tmp_path, "test", "--dry-run", "features/shown.feature", profile=profile)
+    assert text.splitlines()[-1].strip() in told
+
+
+def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
+    page = DOCS / "extending.md"
+    (tmp_path / "bakery.py").write_text(blocks(page, "python")[1])
+    (tmp_path / "bakery_steps.py").write_text(
+        'from holdfast import then\nthen("the shelf has {loaf:Loaf}")(lambda context, loaf: None)\n'
+    )
+    (features := tmp_path / "features" / "bakery").mkdir(parents=True)
+    (features / "shelf.feature").write_text("Feature: Shelf\n  Scenario: Rye\n    Then the shelf has rye\n")
+    (info := tmp_path / "bakery-1.dist-info").mkdir()
+    (info / "METADATA").write_text("Metadata-Version: 2.1\nName: bakery\nVersion: 1\n")
+    points = tomllib.loads("".join(blocks(page, "toml")))["project"]["entry-points"]["holdfast.systems"]
+    (info / "entry_points.txt").write_text(f"[holdfast.systems]\nbakery = {points['bakery']}\n")
+    (tmp_path / "holdfast.yaml").write_text("promises: [bakery]\ncluster: {namespace: bakery}\nown: {ovens: 2}\n")
+    assert "Then the shelf has rye" in holdfast(tmp_path, "test", "--dry-run")
+
+
+def commands() -> Iterator[str]:
+    """Every call of a program of ours in code, without what stands before its name."""
+    for file in ALL:
+        text = file.read_text().partition(profile_reference.MARK)[0].replace("holdfast COMMAND", "")
+        code = re.findall(r"`([^`\n]+)`|^    (.+)$|^- run: (.+)$", text, re.MULTILINE)
+        for snippet in ("".join(found) for found in code):
+            for one in re.split(r"[|;]", snippet):
+                call = re.fullmatch(
+                    r"(?:[A-Z_]+=\S+ )*(?:\.ci/uv run (?:--no-sync |--no-dev )?)?((?:holdfast|behave) .+)",
+                    one.strip(),
+                )
+                if call:
+                    yield call[1]
+
+
+def test_every_command_shown_is_understood() -> None:
+    found = sorted(set(commands()))
+    assert len(found) > 20
+    for command in found:
+        program, *words = shlex.split(command)
+        if program == "holdfast":
+            if len(words) > 1:  # one word alone names a command, and is checked below
+                cli._parse(words)  # ends the program when it does not know a word
+        else:
+            refuse_unknown_tags(setup_parser().parse_args(words).tags or [])
+
+
+def test_the_commands_shown_are_those_of_the_program() -> None:
+    shown = {command.split()[1] for command in commands() if command.startswith("holdfast ")}
+    known = re.findall(r"^    ([a-z]+) ", cli._parser().format_help(), re.MULTILINE)
+    assert known
+    assert {word for word in shown if not word.startswith("-")} == set(known)
+
+
+def test_every_profile_shown_can_be_read(tmp_path: Path) -> None:
+    shop = yaml.safe_load((ROOT / "support/holdfast_examples/jewelry_shop/profile.yaml").read_text())
+    shown: list[Mapping[str, Any]] = [yaml.safe_load(text) for text in blocks(DOCS / "profiles.md", "yaml")]
+    assert shown
+    for one in shown:
+        whole = one if "promises" in one else {**shop, **one}
+        (tmp_path / "shown.yaml").write_text(yaml.safe_dump(whole))
+        load_profile(str(tmp_path / "shown.yaml"))
+
+
+def test_every_key_of_a_profile_is_explained_as_the_model_has_it() -> None:
+    text = (DOCS / "profile-reference.md").read_text()
+    assert text == profile_reference.renewed(text), "python -m support.tests.profile_reference writes it anew"
+
+
+def test_the_table_of_the_ledger_is_the_one_that_the_reference_system_makes() -> None:
+    made = (ROOT / "support/holdfast_examples/jewelry_shop/app/shop/migrate.py").read_text()
+    shown = (DOCS / "examples.md").read_text()
+    columns = [re.search(r"probe\.ledger \((.*?)\n\s*\);", text, re.DOTALL) for text in (made, shown)]
+    assert all(columns)
+    assert len({" ".join(found[1].split()) for found in columns if found}) == 1
+
+
+def test_every_exit_code_is_explained() -> None:
+    table = (DOCS / "cli.md").read_text().partition("## Exit codes")[2].partition("\n## ")[0]
+    assert re.findall(r"^\| (\d+) \| .+ \|$", table, re.MULTILINE) == [str(int(code)) for code in ExitCode]
+
+
+def test_every_variable_shown_is_read_by_something() -> None:
+    code = "\n".join(file.read_text() for file in (ROOT / "support").rglob("*.py") if file != Path(__file__))
+    code += (ROOT / ".ci" / "run").read_text().replace("$", "")
+    shown = {name for file in ALL for name in re.findall(r"\bHOLDFAST_[A-Z_]+", file.read_text())}
+    assert shown
+    assert [name for name in sorted(shown) if f'"{name}"' not in code] == []
+
+
+def test_the_answers_shown_are_those_of_a_run() -> None:
+    text = FIRST.read_text()
+    good = Evidence(NEEDED, NEEDED, Lateness(), 0.05)
+    for lower, upper in re.findall(r"away for ([\d.]+) to ([\d.]+) s", text):
+        assert judge(Downtime(float(lower), float(upper), [], 0), 30, good).reason in text
+    owner = re.search(r"^    (.+): away for ", text, re.MULTILINE)
+    assert owner
+    steps = "\n".join(file.read_text() for file in (ROOT / "steps").glob("*.py"))
+    assert owner[1].replace("30 seconds", "{limit}").replace(BACK["can buy"], "{are_back}") in steps
+
+
+def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(tmp_path: Path) -> None:
+    script = ROOT / ".ci" / "uv"
+    (version,) = re.findall(r"^version=(.+)", script.read_text(), re.MULTILINE)
+    own = tmp_path / f"holdfast-uv-{version}" / "bin" / "uv"
+    own.parent.mkdir(parents=True)
+    own.symlink_to("/bin/echo")
+    variables = {"PATH": f"{script.parent}:/usr/bin:/bin", "XDG_DATA_HOME": str(tmp_path)}
+    assert subprocess.check_output([script, "sync"], env=variables, timeout=HUNG_S) == b"sync\n"
+
+
+def test_the_workflow_runs_every_system_with_words_that_the_command_knows() -> None:
+    job = yaml.safe_load((project_dir() / ".github/workflows/acceptance.yml").read_text())["jobs"]["platform"]
+    assert sorted(job["strategy"]["matrix"]["system"]) == sorted(one.name for one in systems.named(systems.ALL))
+    (line,) = (step["run"] for step in job["steps"] if " holdfast " in step.get("run", ""))
+    assert cli._parser().parse_known_args(shlex.split(line.partition(" holdfast ")[2]))[1] == ["--junit", "$CHOSEN"]

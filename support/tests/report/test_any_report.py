@@ -1,0 +1,153 @@
+"""Every run gets its report: whatever its messages say, however large it is, with every outage on its first page."""
+
+from __future__ import annotations
+
+import base64
+import json
+import re
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.report import excerpt, first_page, outages, report
+from holdfast.report.metrics import Used
+from holdfast.report.outages import Failure, read_failures
+from holdfast.report.summary import summary
+from holdfast.runner import lifecycle
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt, Journal
+from support.tests.report.test_first_page import KEPT, LOST, PROMISES, page, verdict
+
+TRACKER = "google-analytics gtag( googletagmanager"
+
+
+def write(results: Path, name: str, status: str, evidence: str, **more: Any) -> None:
+    results.mkdir(exist_ok=True)
+    (results / f"{name}-attachment.txt").write_text(evidence)
+    attached = [{"name": "log", "source": f"{name}-attachment.txt", "type": "text/plain"}]
+    step = {"name": "When it happens", "status": status, "attachments": attached}
+    told = {"uuid": name, "historyId": name, "name": name, "status": status, "start": 1, "stop": 2, "steps": [step]}
+    (results / f"{name}-result.json").write_text(json.dumps(told | more))
+
+
+@pytest.fixture(scope="module")
+def built(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, str]:
+    """The page of a run with room for the evidence of two results in four, and all data that is packed into it."""
+    folder = tmp_path_factory.mktemp("report")
+    for name in ("green1", "green2", "green3"):
+        write(folder / "results", name, "passed", "green log " * 1000, description="![i](http://127.0.0.1/d.png)")
+    write(folder / "results", "red", "failed", "red log " * 1000, stop=3, statusDetails={"message": TRACKER})
+    first = first_page.render(verdict(replace(LOST, message=TRACKER)), PROMISES, [], [], Used())
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(excerpt, "copy", partial(excerpt.copy, room=20_000))
+        how: dict[str, Any] = {"run_name": f'"{TRACKER}', "history": folder / "history", "first_page": first}
+        text = report.build(folder / "results", folder / "index.html", **how).read_text()
+    assert len(list((folder / "results").glob("*-attachment.txt"))) == 4
+    packed = re.findall(r"""d\(["'][^"']+["'], ?["']([\w+/=]+)["']\)""", text)
+    return text, "\n".join(base64.b64decode(one).decode() for one in packed)
+
+
+def test_the_name_of_a_tracker_in_a_message_or_a_name_prevents_no_report(built: tuple[str, str]) -> None:
+    assert f"<h3>{TRACKER}</h3>" in built[0]
+    assert "googletagmanager.com" not in built[0]
+
+
+def test_an_image_in_a_description_is_not_fetched(built: tuple[str, str]) -> None:
+    assert "127.0.0.1/d.png" in built[1]
+    assert "<img" not in built[1]
+
+
+def test_a_large_run_keeps_every_scenario_and_the_evidence_of_the_red_ones(built: tuple[str, str]) -> None:
+    data = built[1]
+    assert all(f'"name":"{name}"' in data for name in ("green1", "green2", "green3", "red"))
+    assert (data.count("red log " * 1000), data.count("green log " * 1000)) == (1, 1)
+    assert "too large for the evidence of 2 scenarios" in data
+
+
+def test_long_messages_and_charts_count_as_evidence(tmp_path: Path) -> None:
+    long = {"statusDetails": {"message": "m" * 50_000, "trace": "t" * 50_000}, "descriptionHtml": "d" * 50_000}
+    write(tmp_path / "results", "red", "failed", "", **long)
+    assert excerpt.copy(tmp_path / "results", tmp_path / "shown", room=10_000) == 1
+    assert sum(one.stat().st_size for one in (tmp_path / "shown").iterdir()) < 2000
+
+
+def test_a_report_that_fails_leaves_no_earlier_one_as_the_latest(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(report, "reports_dir", lambda: tmp_path)
+    (tmp_path / "latest").mkdir()
+    (tmp_path / "latest" / "index.html").write_text("green")
+    with pytest.raises(Refusal):
+        report.build_run(tmp_path / "run", run_name="none")
+    assert not (tmp_path / "latest" / "index.html").exists()
+
+
+def failures(folder: Path, away: Any, *, struck: bool = True) -> list[Failure]:
+    """Of a release at second 5 under ten customers a second; `away` says which of them got nothing."""
+    journal = Journal()
+    journal.marks, journal.end_reason = {"taken": 5.0}, "over"
+    for n in range(400):
+        journal._attempts["look", n] = Attempt("look", n, n / 10, n / 10, n / 10 + 0.01, "fail" if away(n) else "ok")
+    world = World(MagicMock(), "wb104")
+    world.suite.cluster.mutations, world.suite.settings.keep = [], "none"
+    world.traffic = Traffic(MagicMock(), "ledger", "look", journal)
+    world.things.put(Injector(world, MagicMock(), MagicMock(), {}, {}, struck=struck))
+    attached: list[dict[str, str]] = []
+
+    def attach(name: str, value: object) -> None:
+        (folder / name).write_text(json.dumps(value))
+        attached.append({"name": name, "source": name})
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(outages, "attach_json", attach)
+        lifecycle.finish(world, failed=False, abort=MagicMock())
+    steps = [
+        {"name": "When a new version is released"},
+        {"name": "When x", "status": "skipped"},
+    ]
+    write(folder, "release", "failed", "", steps=steps, attachments=attached)
+    return read_failures(folder)
+
+
+def rows(found: list[Failure]) -> list[str]:
+    return [f"{one.what}: {first_page.length_of(one.outage)}" for one in found]
+
+
+def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_path: Path) -> None:
+    found = failures(tmp_path, lambda n: 60 <= n < 170 or 300 <= n < 314 or n == 350)
+    assert rows(found) == [
+        "a new version is released: 10.89 to 11.11 s",
+        "a new version is released (another outage): 1.29 to 1.51 s",
+    ]
+    told = first_page.render(verdict(LOST), PROMISES, found, [], Used())
+    assert re.search(r'<i class="bad"[^>]*></i>10\.89 to 11\.11 s', told)
+    assert "nothing was broken" not in told
+    assert "| a new version is released | 10.89 to 11.11 s |  |" in summary(verdict(LOST), found)
+
+
+@pytest.mark.parametrize(
+    ("away", "length"),
+    [
+        (lambda n: False, "at most 0.11 s"),
+        (lambda n: 60 < n < 300 and n % 2, "at most 0.21 s"),
+        (lambda n: n >= 300, "at least 9.89 s, and not over when the observation ended"),
+    ],
+    ids=["nobody", "every other customer", "to the end"],
+)
+def test_only_a_time_in_which_nobody_was_served_is_an_outage(tmp_path: Path, away: Any, length: str) -> None:
+    assert rows(failures(tmp_path, away)) == [f"a new version is released: {length}"]
+
+
+def test_a_quiet_watch_is_no_failure(tmp_path: Path) -> None:
+    assert failures(tmp_path, lambda n: False, struck=False) == []
+
+
+def test_a_fault_without_customers_is_not_called_nothing() -> None:
+    assert "no customers were observed through a failure" in page(replace(KEPT, harmful=True))

@@ -1,0 +1,91 @@
+"""The figures of a run: how quickly customers were served, and what the system used."""
+
+from __future__ import annotations
+
+import json
+import threading
+from collections.abc import Callable, Mapping
+from dataclasses import asdict
+from pathlib import Path
+
+from holdfast.checks.quota.during_run import use_measured
+from holdfast.kube import Cluster, Forbidden
+from holdfast.profiles import Profile
+from holdfast.report.metrics import Answers, Used, read_answers, read_use
+from holdfast.scenario.response_times import attach_response_times
+from support.tests.controls.customers import FAULT, RATE, attempts, ended
+from support.tests.fakes.faults_fakes import FakeCluster
+from support.tests.fakes.shop_profile import SHOP
+from support.tests.patience import HUNG_S
+
+
+def test_percentiles_are_those_of_all_answers_together(tmp_path: Path) -> None:
+    """They cannot be averaged: here that would give 505 ms for 95 % of the answers."""
+    slow, quick = ({1000: 10}, {10: 990})
+    for number, took in enumerate((slow, quick)):
+        (tmp_path / f"{number}.json").write_text(json.dumps(asdict(Answers("sales", "always", 5.0, number, took))))
+        attached = [{"name": "How long answers took", "source": f"{number}.json"}]
+        told = {"name": f"{number}", "status": "passed", "stop": number, "attachments": attached}
+        (tmp_path / f"{number}-result.json").write_text(json.dumps(told))
+    (both,) = read_answers(tmp_path)
+    assert (both.served, both.failed, both.seconds, both.average) == (1000, 1, 10.0, 19.9)
+    assert (both.within(95), both.within(99), both.within(100)) == (10, 10, 1000)
+
+
+def test_who_got_nothing_waited_for_no_answer() -> None:
+    nobody = Answers.of("sales", "always", 1.0, [None, None])
+    assert (nobody.failed, nobody.served, nobody.average, nobody.within(95)) == (2, 0, 0, 0)
+
+
+def test_customers_before_a_failure_are_told_from_those_since(monkeypatch) -> None:
+    run = ended(attempts("sales", away=12.0))
+    run.journal.marks = {"after": FAULT + 1, "before": FAULT}
+    attached = []
+    monkeypatch.setattr(Answers, "attach", lambda answers: attached.append(answers))
+    attach_response_times(run.journal, "sales", "sales at the entrance")
+    before, since = attached
+    assert (before.who, before.served, before.failed) == ("sales at the entrance", FAULT * RATE, 0)
+    assert (since.failed, since.within(99)) == (12 * RATE, 50)
+
+
+def measured(folder: Path, connect: Callable[[], Cluster], profiles: Mapping[str, Profile]) -> Used:
+    """What is left of a run that is over as soon as somebody has begun to look."""
+    begun = threading.Event()
+
+    def connecting() -> Cluster:
+        begun.set()
+        return connect()
+
+    with use_measured(folder, connecting, profiles):
+        assert begun.wait(HUNG_S)
+    return read_use(folder)
+
+
+def test_the_use_of_each_part_is_added_up_over_its_instances(tmp_path: Path) -> None:
+    cluster = FakeCluster()
+    for name, cores, memory in (
+        ("redis-0", "250m", "512Mi"),
+        ("redis-1", "750m", "512Mi"),
+        ("redis-sentinel-0", "1500u", "1Gi"),
+        ("somebody", "0", "1Gi"),
+    ):
+        used = [{"name": "one", "usage": {"cpu": cores, "memory": memory}}]
+        told = {"metadata": {"name": name}, "timestamp": "2026-01-01T00:00:00Z", "containers": used}
+        cluster.put("podmetrics", told, SHOP.cluster.namespace)
+    seen = measured(tmp_path, cluster.as_cluster, {"jewelry-shop": SHOP})
+    assert seen.samples == 1
+    assert [(one.part, one.most_cores, one.memory / 2**30) for one in seen.parts] == [
+        ("cache", 1.0, 1.0),
+        ("cache watcher", 0.0015, 1.0),
+        ("everything else", 0.0, 1.0),
+        ("altogether", 1.0015, 3.0),
+    ]
+
+
+def test_what_cannot_be_measured_ends_no_run_and_has_its_reason(tmp_path: Path) -> None:
+    def refuse() -> Cluster:
+        raise Forbidden(403, "Forbidden", "pods.metrics.k8s.io is forbidden")
+
+    assert "pods.metrics.k8s.io is forbidden" in measured(tmp_path, refuse, {"jewelry-shop": SHOP}).missing
+    assert measured(tmp_path, FakeCluster().as_cluster, {"jewelry-shop": SHOP}).missing.endswith("of any instance")
+    assert read_use(tmp_path / "elsewhere").missing == "only `holdfast test` measures it"

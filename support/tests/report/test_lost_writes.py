@@ -1,0 +1,49 @@
+"""Console, results and summary agree on each way's figure, also when a later step finds lost writes."""
+
+from pathlib import Path
+
+import pytest
+
+from holdfast.report.outages import read_failures
+from holdfast.report.summary import summary
+from holdfast.report.verdict import Verdict
+from support.tests.runner.test_parallel import PLAIN, behave
+
+ROOT = Path(__file__).parents[3]
+
+
+@pytest.fixture(scope="module")
+def ran(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("run")
+    made = behave(Path(__file__).with_name("lost_writes"), folder, PLAIN, "features", PYTHONPATH=str(ROOT))
+    made.by_name = {one["name"]: one for one in made.results}
+    made.summary_md = summary(Verdict([]), read_failures(folder / "results"))
+    return made
+
+
+def test_a_green_scenario_shows_each_way_and_its_streak(ran):
+    streak = "the last 870 requests succeeded in a row, over 87 s"
+    assert f"Outage:    sales: away for 2.85 to 3.15 s, promised 30 s; {streak}" in ran.text
+    assert "Outage:    by proxy: away for 0.85 to 1.15 s, promised 30 s" in ran.text
+    assert "| the database crashes: by proxy | 0.85 to 1.15 s | 30 s |" in ran.summary_md
+
+
+def test_promises_that_were_kept_by_lost_writes_are_broken(ran):
+    _, _, outage, rate, _ = ran.by_name["Lost after a kept promise"]["steps"]
+    assert (outage["status"], rate["status"]) == ("failed", "failed")
+    assert "sales: away for 39.85 to 40.15 s, promised 30 s" in outage["statusDetails"]["message"]
+    assert "370 x confirmed, and then lost" in rate["statusDetails"]["message"]
+    assert "What customers got" in [one["name"] for one in outage["attachments"]]
+    assert "39.85 to 40.15 s, promised 30 s; counting 370 confirmed and then lost" in ran.text
+
+
+def test_a_red_first_line_gets_the_figure_of_the_table(ran):
+    message = ran.by_name["Lost after a broken promise"]["statusDetails"]["message"]
+    assert message.startswith("Not served again in time: sales: away for 39.85 to 40.15 s")
+    assert "34.85" not in message + ran.summary_md
+
+
+def test_the_time_without_any_success_is_judged_by_the_published_figure(ran):
+    first = ran.by_name["Never away"]["statusDetails"]["message"].splitlines()[0]
+    assert first.endswith("longer than 2: sales: no request succeeded for 2.85 to 3.15 s.")
+    assert "| the database crashes: sales | 2.85 to 3.15 s | 2 s |" in ran.summary_md

@@ -1,0 +1,171 @@
+"""Exit code, summary, JUnit and chat say the same of a run, and users' words stay words in all of them."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+from unittest.mock import MagicMock
+from xml.etree import ElementTree
+
+import pytest
+from hamcrest import is_
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.settings import settings_from
+from holdfast.base.waiting import eventually
+from holdfast.report import changes, folders
+from holdfast.report.chat import messages
+from holdfast.report.outages import Failure
+from holdfast.report.summary import summary
+from holdfast.runner import conclusion, lifecycle, run
+from support.tests.report.test_first_page import KEPT, LOST, WAITED, verdict
+from support.tests.report.test_summary import Chat, chat  # noqa: F401 (a fixture)
+
+
+@dataclass
+class Told:
+    """What a run has left."""
+
+    code: int
+    summary: str
+    red_in_junit: int
+    chat: list[str]
+
+
+Test = Callable[..., Told]
+
+
+def result(status: str, promise: str = "WB-101") -> dict[str, object]:
+    labels = [{"name": "requirement", "value": promise}] if promise else []
+    labels += [{"name": "epic", "value": "web"}, {"name": "subject", "value": "site"}]
+    about = {"name": "a", "fullName": "a", "historyId": "a", "titlePath": ["web", "A"], "start": 1, "stop": 2}
+    return about | {"status": status, "labels": labels}
+
+
+@pytest.fixture
+def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  # noqa: F811
+    """`holdfast test` after a green run, without a cluster and a renderer; behave ends as it is told."""
+    for name in ("choice", "provision", "bring_up", "locks"):
+        monkeypatch.setattr(run, name, MagicMock())
+    monkeypatch.setattr(run, "use_measured", lambda *_: contextlib.nullcontext())
+    for module in (folders, changes):
+        monkeypatch.setattr(module, "reports_dir", lambda: tmp_path)
+    monkeypatch.setattr(conclusion, "build_report", lambda *_: tmp_path / "index.html")
+    monkeypatch.setattr(conclusion, "catalogue_page", lambda *_: "")
+    monkeypatch.setattr(conclusion, "scenarios_by_promise", lambda: {"WB-101": ["a"]})
+    (latest := tmp_path / "latest").mkdir()
+    (latest / "summary.md").write_text("**Every check is green**")
+    (latest / "TESTS-holdfast.xml").write_text('<testsuites errors="0" failures="0"/>')
+
+    def play(code: int, told: object = None, *words: str, meanwhile: Callable[[], object] = tuple) -> Told:
+        def behave(_: object, environment: dict[str, str]) -> int:
+            monkeypatch.setenv(folders.RUN_DIR_VARIABLE, environment[folders.RUN_DIR_VARIABLE])
+            folders.results_dir().mkdir()
+            meanwhile()
+            if told:
+                (folders.results_dir() / "a-result.json").write_text(json.dumps(told))
+            return code
+
+        monkeypatch.setattr(run, "behave", behave)
+        arguments = ["--junit", "--junit-directory", str(latest), *(words or ["features/web"])]
+        try:
+            code = run.test(arguments, 1, 1, None, notify=chat, failed=False, in_cluster=False)
+        except Refusal as refusal:
+            code = refusal.exit_code
+        counts = ElementTree.parse(latest / "TESTS-holdfast.xml").getroot().attrib
+        red = int(counts["errors"]) + int(counts["failures"])
+        return Told(code, (latest / "summary.md").read_text(), red, list(Chat.told))
+
+    return play
+
+
+@pytest.mark.parametrize(
+    ("code", "told", "ends_with"),
+    [
+        (0, result("passed"), 0),
+        (0, result("failed"), 1),
+        (1, result("broken"), 1),
+        (1, result("passed"), 1),
+        (130, result("passed"), 130),
+        (0, result("passed", promise=""), 1),
+        (10, None, 10),
+    ],
+    ids=["green", "red unseen", "unknown", "a worker died", "stopped", "no promise", "refused by behave"],
+)
+def test_all_are_green_or_none_is(test: Test, code: int, told: object, ends_with: int) -> None:
+    ended = test(code, told)
+    assert ended.code == ends_with
+    green = ["Every check is green" in ended.summary, "Every check is green" in ended.chat[0], not ended.red_in_junit]
+    assert green == [ends_with == 0] * 3
+
+
+def test_a_feature_with_a_mistake_is_refused_before_a_cluster_is_made(test: Test, tmp_path: Path) -> None:
+    (file := tmp_path / "my.feature").write_text("Feature: a\n  Scenario: b\n    Than c\n")
+    ended = test(0, result("passed"), str(file))
+    assert (ended.code, ended.red_in_junit) == (ExitCode.USAGE, 1)
+    assert all('"Than c" is read as description' in words for words in (ended.summary, ended.chat[0]))
+    assert not run.bring_up.up.called  # type: ignore[attr-defined]
+
+
+def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:
+    failing = MagicMock(side_effect=Refusal("Node is missing.", "Get it.", ExitCode.BUILD_FAILED))
+    monkeypatch.setattr(conclusion, "build_report", failing)
+    (told,) = test(1, result("failed")).chat
+    assert told.startswith("*1 promise is broken*")
+    assert told.endswith("There is no report. Node is missing. Get it.")
+
+
+def test_the_chat_hears_once_that_faults_begin_while_the_run_goes_on(
+    test: Test, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lifecycle, "open_fault_session", MagicMock())
+    cluster, profile = MagicMock(context="staging"), MagicMock()
+    profile.cluster.namespace = "shop"
+
+    def break_things() -> None:
+        for _ in range(2):  # workers
+            lifecycle._faults(cluster, profile, MagicMock(), settings_from({"HOLDFAST_RUN": "r1"}), MagicMock())()
+        eventually(lambda _: bool(Chat.told), is_(True), 30, "the chat was not told")
+
+    first, last = test(0, result("passed"), meanwhile=break_things).chat
+    assert first.startswith('Faults begin: run r1 breaks things on purpose in the namespace "shop" of "staging".')
+    assert last.startswith("*Every check is green*")
+
+
+def test_the_chat_gets_its_own_markup() -> None:
+    told = messages.outcome(verdict(KEPT, LOST), [Failure("the database | its machine crashes", KEPT, WAITED)])
+    assert told.splitlines() == [
+        "*1 promise is broken*",
+        "1 of 2 checks are green; 1 promise is kept, 1 is broken.",
+        "",
+        "• A ring is missing.",
+        "    Why: nobody copies",
+        "",
+        "*Customers waited*",
+        "• the database | its machine crashes: 20.10 to 20.40 s (promised 30 s)",
+    ]
+
+
+def test_a_message_stays_short_however_much_is_red() -> None:
+    told = messages.outcome(verdict(*(replace(LOST, message=f"{n} {'x' * 100_000}") for n in range(50))), [])
+    assert len(told) < 12_000
+    assert told.endswith("The report has 40 more.")
+
+
+@pytest.mark.parametrize(
+    "sign", ["<!channel>", "<b>", "@here", "@octocat", "#12", "[click](x)", "![i](x)", "**x**", "_x_", "~x~", "`x`"]
+)
+def test_names_and_messages_format_nothing_and_call_nobody(sign: str) -> None:
+    red = replace(LOST, subject=f"one {sign}", message=f"a {sign} b\nCause: c {sign}")
+    judged, failures = verdict(KEPT, red), [Failure(f"d {sign}", red, WAITED)]
+    for told in (summary(judged, failures), messages.outcome(judged, failures), messages.text(sign)):
+        assert sign not in told
+
+
+def test_ordinary_words_stay_readable() -> None:
+    words = 'synchronous_commit is "off" on db-1 (1.5 s)'
+    assert messages.text(words) == words
+    assert f"- {words}\n" in summary(verdict(replace(LOST, message=words)), [])

@@ -1,0 +1,96 @@
+"""Whoever wants to know a result learns it without opening the report."""
+
+from __future__ import annotations
+
+import json
+import threading
+from collections.abc import Iterator
+from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import ClassVar
+
+import pytest
+
+from holdfast import cli
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.clusters import choice
+from holdfast.report import folders
+from holdfast.report.outages import Failure
+from holdfast.report.summary import post, summary
+from holdfast.runner import run
+from support.tests.report.test_first_page import KEPT, LOST, WAITED, verdict
+
+
+def test_the_summary_has_the_verdict_each_cause_and_how_long_customers_waited() -> None:
+    told = summary(verdict(KEPT, LOST), [Failure("the database | its machine crashes", KEPT, WAITED)])
+    assert told.splitlines() == [
+        "**1 promise is broken**",
+        "",
+        "1 of 2 checks are green; 1 promise is kept, 1 is broken.",
+        "",
+        "- A ring is missing.",
+        "  - Why: nobody copies",
+        "",
+        "| Failure | Customers waited | Promised |",
+        "| --- | --- | --- |",
+        "| the database &#124; its machine crashes | 20.10 to 20.40 s | 30 s |",
+    ]
+
+
+def test_the_summary_names_what_was_skipped_and_the_remedy() -> None:
+    skipped = replace(LOST, status="skipped", message="this account may not patch pods")
+    assert "- Skipped JS-2: this account may not patch pods" in summary(verdict(KEPT, skipped), []).splitlines()
+    unknown = replace(LOST, status="broken", message=f"Not judged.\nCause: {'word ' * 100}\nRemedy: name it")
+    *_, cause, remedy = summary(verdict(unknown), []).splitlines()
+    assert cause.endswith(" word ...")
+    assert remedy == "  - Remedy: name it"
+
+
+class Chat(BaseHTTPRequestHandler):
+    """Keeps what it is told; one of its rooms is closed."""
+
+    told: ClassVar[list[str]] = []
+
+    def do_POST(self) -> None:
+        """A message comes."""
+        self.told.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["text"])
+        self.send_response(403 if self.path == "/closed" else 200)
+        self.end_headers()
+
+    def log_message(self, *_: object) -> None:
+        """Nothing is printed."""
+
+
+@pytest.fixture
+def chat() -> Iterator[str]:
+    Chat.told.clear()
+    with ThreadingHTTPServer(("127.0.0.1", 0), Chat) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+def test_a_chat_is_told_and_no_message_has_its_address(chat: str) -> None:
+    assert post("All is well.", f"{chat}/open") == ""
+    assert post("All is well.", f"{chat}/closed") == "it answered with 403"
+    assert Chat.told == ["All is well."] * 2
+    assert post("All is well.", "http://127.0.0.1:1/secret") == "ConnectError"
+
+
+def test_a_run_that_cannot_begin_is_told_of_too(chat: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    def refuse(_: object) -> None:
+        raise Refusal("No cluster answers.", "Start one.", ExitCode.NO_PLATFORM)
+
+    monkeypatch.setattr(choice, "settle", refuse)
+    monkeypatch.setattr(folders, "reports_dir", lambda: tmp_path)
+    with pytest.raises(Refusal):
+        run.test([], nodes=1, jobs=1, seed=None, notify=chat, failed=False, in_cluster=False)
+    assert Chat.told == ["The tests could not begin: No cluster answers. Start one."]
+
+
+def test_an_address_that_is_none_is_refused_without_showing_it(capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit):
+        cli.main(["test", "--notify", "chat.example.org/secret"])
+    assert "a web address begins with https://" in (told := capsys.readouterr().err)
+    assert "secret" not in told

@@ -1,0 +1,175 @@
+"""The first process of the suite's pod, here as a process of this machine, and what is asked of it from outside."""
+
+from __future__ import annotations
+
+import base64
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+from hamcrest import equal_to
+
+from holdfast.base.paths import cache_dir, project_dir
+from holdfast.base.progress import Steps
+from holdfast.base.waiting import eventually
+from holdfast.clusters import load_generator
+from holdfast.runner.in_cluster import agent, archives, run
+from holdfast.runner.in_cluster.job import Job
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
+from support.tests.patience import HUNG_S
+from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave
+from support.tests.runner.test_rerun import FEATURE, STEPS
+
+Pod = subprocess.Popen[bytes]
+# In the place of behave: one result, half of another, and an end in good order.
+_RUN = """
+import pathlib, signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: (pathlib.Path("repaired").touch(), sys.exit(7)))
+results = pathlib.Path("../run/results")
+results.mkdir(parents=True)
+(results / "a-result.json").write_text('{"status": "passed"}')
+(results / "b-result.json").write_text('{"sta')
+print("begun", end="")
+time.sleep(60)
+"""
+
+
+def ask(function: str, data: bytes = b"", **arguments: object) -> Any:
+    sent = f"{json.dumps(arguments)}\n".encode() + data
+    return json.loads(subprocess.check_output([sys.executable, agent.__file__, function], input=sent))
+
+
+def news() -> Any:
+    return ask("news", read=0, known={})
+
+
+@pytest.fixture
+def pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Pod]:
+    monkeypatch.chdir(tmp_path)
+    with subprocess.Popen([sys.executable, agent.__file__]) as first:
+        try:
+            archive = archives.packed({f"{agent.PROJECT}/run.py": _RUN})
+            ask("unpack", archive, size=len(archive))
+            ask("begin", words=["run.py"], variables={})
+            eventually(lambda _: base64.b64decode(news()["output"]), equal_to(b"begun"), HUNG_S, "It must begin")
+            yield first
+        finally:
+            first.terminate()
+
+
+def test_what_is_whole_comes_back_once(pod: Pod) -> None:
+    ((name, (changed, _)),) = news()["files"].items()
+    assert name == "a-result.json"
+    assert ask("news", read=len("begun"), known={name: changed}) == {"code": None, "files": {}, "output": ""}
+
+
+def test_a_run_that_is_stopped_tells_how_it_ended(pod: Pod) -> None:
+    ask("stop")
+    eventually(lambda _: news()["code"], equal_to(7), HUNG_S, "It must end")
+    assert pod.poll() is None
+
+
+def test_a_pod_that_has_to_go_repairs_and_tells_nothing_more(pod: Pod) -> None:
+    pod.terminate()
+    assert (pod.wait(HUNG_S), news()) == (1, {})
+    assert Path(agent.PROJECT, "repaired").exists()
+
+
+def test_a_pod_that_nobody_asks_repairs_and_completes_its_job(pod: Pod) -> None:
+    os.utime("asked", (0, 0))
+    assert pod.wait(HUNG_S) == 0
+    assert Path(agent.PROJECT, "repaired").exists()
+
+
+def run_in(cluster: FakeCluster, *words: str) -> run._Run:
+    profile = fake(web={"shop": None}, cluster=fake(namespace="shop"), entries=PARTS)
+    return run._Run(Job(cluster.as_cluster(), "suite"), {"shop": profile}, words, {}, Path("no results"), Steps())
+
+
+@pytest.mark.parametrize(("tag", "sent"), [("@smoke", False), ("@WB-109", True), ("@HD-321", True)])
+def test_a_run_that_breaks_nothing_builds_no_load_generator(
+    monkeypatch: pytest.MonkeyPatch, tag: str, sent: bool
+) -> None:
+    monkeypatch.setattr(load_generator, "built_for", lambda *_: (cache_dir() / "vegeta", "arm64"))
+    monkeypatch.setattr(archives, "packed", lambda contents: " ".join(contents).encode())
+    assert (b"vegeta" in run_in(shop(), "--tags", tag)._own("server")) == sent
+
+
+@pytest.mark.parametrize(("owner", "waited_for"), [("StatefulSet", 1), ("Job", 0)])
+def test_after_a_lost_pod_only_own_instances_are_waited_for(
+    monkeypatch: pytest.MonkeyPatch, owner: str, waited_for: int
+) -> None:
+    cluster, seen = shop(), list[int]()
+    cluster.put("pods", ready_pod("unready", ready=False, owner=owner), "shop")
+    monkeypatch.setattr(run, "eventually", lambda look, *_, **__: seen.append(look(None)))
+    run_in(cluster)._await_repair()
+    assert seen == [waited_for]
+
+
+# The hook is the project's own. The first pod dies in the clean-up after a red step; in the second all would be green.
+_HOOKS = f"""
+import os, runpy
+from unittest.mock import MagicMock
+after_step = runpy.run_path("{project_dir()}/environment.py")["after_step"]
+def before_all(context):
+    context.suite = MagicMock()
+def after_scenario(context, scenario):
+    if scenario.status.has_failed():
+        os._exit(1)
+"""
+
+
+class TwoPods:
+    """In the place of a Job: its pods are folders, and the first is lost once it has told what it has written."""
+
+    def __init__(self, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.home, self.enter, self.cluster = home, monkeypatch.chdir, MagicMock(context="own")
+        self.alive: list[str] = []
+
+    def await_pod(self, lost: list[str], within: float) -> str:
+        self.alive = [("first", "second")[len(lost)]]
+        (self.home / self.alive[0]).mkdir()
+        self.enter(self.home / self.alive[0])
+        return self.alive[0]
+
+    def living(self) -> list[str]:
+        return self.alive
+
+    def ask(self, pod: str, function: str, data: bytes = b"", /, **arguments: Any) -> Any:
+        if function == "facts":
+            return dict.fromkeys(["python", "platform", "server"], "")
+        if function == "begin":
+            words, luck = arguments["words"][2:], "yes" * (pod == "second")  # after `-m behave`
+            runner = PARALLEL if luck else ALONE  # a parent would outlive the death of its worker
+            ran = behave(Path(agent.PROJECT), Path(agent.RUN).absolute(), runner, *words, LUCK=luck)
+            return Path("code").write_text(str(ran.code)) if luck else None
+        if function == "news" and pod == "first":
+            self.alive = []
+        return ask(function, data, **arguments)
+
+
+def test_a_red_step_stays_red_when_its_pod_is_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    feature = f"{FEATURE}  Scenario: not begun\n    Given nothing\n"
+    files = {"environment.py": _HOOKS, "steps/a.py": STEPS, "features/a.feature": feature}
+    project = archives.packed({f"{agent.PROJECT}/{name}": text for name, text in files.items()})
+    monkeypatch.setattr(archives, "packages", lambda *_: project)
+    monkeypatch.setattr(archives, "suite", lambda *_: {})
+    monkeypatch.setattr(run, "_EVERY_S", 0.0)
+    monkeypatch.setattr(run._Run, "_await_repair", lambda _: None)
+    job: Any = TwoPods(tmp_path, monkeypatch)
+    code = run._Run(job, {}, ["features"], {}, tmp_path / "results", Steps()).to_its_end()
+    results = Ran(code, "", tmp_path).results
+    assert sorted((one["name"], one["status"]) for one in results) == [
+        ("always green", "passed"),
+        ("by chance", "broken"),
+        ("not begun", "passed"),
+    ]
+    (red,) = (one["statusDetails"]["message"] for one in results if one["status"] == "broken")
+    assert red == 'The step "luck" was red; then the pod was lost that knew why.'

@@ -1,0 +1,58 @@
+"""A run is green only when something was checked and nothing is broken, and says so alike in all its ways (HF-01)."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.errors import ExitCode
+from support.tests.runner import own_run
+from support.tests.runner.own_run import OwnRun
+
+SAMPLE = Path(__file__).parents[1] / "sample"  # ends in every possible way, over no platform at all
+# What the project's own settings say for its features; the sample has no settings. Named twice, all is written twice.
+FORMATS = ("-f", "holdfast.report.formatter:HoldfastFormatter", "-o", "unused", "-f", "plain", "-o", "-")
+PROMISES = dict.fromkeys(["JS-101", "JS-102", "JS-103", "JS-104", "JS-201", "JS-202"], "suite")  # none checks the last
+
+
+@pytest.fixture(scope="module")
+def sample(tmp_path_factory: pytest.TempPathFactory) -> OwnRun:
+    return own_run.run(tmp_path_factory.mktemp("sample"), SAMPLE, FORMATS, PROMISES)
+
+
+def test_what_was_broken_not_known_or_not_checked_is_counted_as_that_and_never_as_kept(sample: OwnRun) -> None:
+    assert sample.disagreements() == []
+    assert sample.verdict.lines() == [
+        "3 of 5 checks are green; 1 promise is kept, 1 is broken, 1 could not be judged, "
+        "1 is kept as far as it can be tested here, 1 cannot be tested here, 1 has no test yet"
+    ]
+    assert sample.code == ExitCode.PROMISE_BROKEN
+    assert "JS-103 broken: A ring is missing." in sample.verdict.complaint
+    assert "JS-104 not known: Nobody could count the rings." in sample.verdict.complaint
+
+
+def test_results_are_kept_in_a_folder_with_the_time_of_the_run(sample: OwnRun) -> None:
+    assert re.fullmatch(r"\d{8}T\d{6}Z-\w+", sample.folder)
+
+
+def test_a_run_that_checks_nothing_is_not_green(tmp_path: Path) -> None:
+    run = own_run.run(tmp_path, SAMPLE, [*FORMATS, "--tags", "@JS-202"], {"JS-202": "suite"})
+    assert run.code == ExitCode.NOTHING_RUN
+    assert "no promise was checked" in run.text
+    assert not run.verdict.green
+
+
+@pytest.mark.parametrize(
+    ("spoil", "words"),
+    [
+        ({"code": 0}, "green: True and False"),
+        ({"statuses": {"passed": 6, "failed": 1, "broken": 1}}, "passed: 3 and 6"),
+        ({"statuses": {"passed": 3, "failed": 0, "broken": 1}}, "red: 2 and 1"),
+        ({"told": "Promises = all kept"}, "told: False and True"),
+    ],
+)
+def test_every_disagreement_is_seen(sample: OwnRun, spoil: dict[str, object], words: str) -> None:
+    assert words in replace(sample, **spoil).disagreements()  # type: ignore[arg-type]

@@ -1,0 +1,172 @@
+"""`holdfast profile check` really asks, through a real agent, and says so when it has not."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+from unittest import mock
+
+import pytest
+
+from holdfast import cli
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Unknown
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.findings import rules
+from holdfast.findings.finding import as_findings
+from holdfast.observer import install, rollout
+from holdfast.observer.observer import Observer
+from holdfast.profiles import Profile
+from holdfast.runner import profile_trial
+from holdfast.runner.profile_check import Checked
+from holdfast.runner.profile_trial import observer_for, tried
+from support.tests.checks.web.test_any_website import SPACE, Home
+from support.tests.checks.web.test_pages import pages
+from support.tests.controls.control import fake
+from support.tests.fakes.certificates import served
+from support.tests.fakes.kubelet_fake import api_before, real_agent
+from support.tests.fakes.nodes_fake import Nodes
+from support.tests.fakes.small_api import small_api
+
+PLATFORM = ExistingProvider([], "")
+DATABASE = {"postgres": {"orders": {"statefulset": "orders", "account": {"secret": "orders/password"}}}}
+WARNING = "server: the NetworkPolicy deny keeps the suite's pods from port 8000"
+
+
+@pytest.fixture
+def observer(tmp_path: Path) -> Iterator[Observer]:
+    with real_agent(tmp_path) as port, api_before(port, tmp_path) as ways:
+        yield Observer(ways.cluster)
+
+
+def profile_of(**sections: Any) -> Profile:
+    return Profile.model_validate({"promises": ["web", "postgres"], "cluster": {"namespace": SPACE}, **sections})
+
+
+def site(port: int = 1, **more: Any) -> Profile:
+    web = {"url": f"http://127.0.0.1:{port}", "workloads": ["server"], **more}
+    return profile_of(workloads={"server": {"deployment": "notes", "replicas": 2}}, web={"notes": web})
+
+
+def fitting(profile: Profile) -> Checked:
+    return Checked(["server"], "", [], [("Serving", {"WB-101"})], {}, [], [], warnings=[WARNING], profile=profile)
+
+
+def trial(checked: Checked, observer: Observer | str) -> Checked:
+    home = Home()
+    found = tried(checked, home.as_cluster(), PLATFORM, observer)
+    assert home.mutations == []
+    return found
+
+
+def test_a_page_that_answers_is_told_and_disproves_the_warning(observer: Observer) -> None:
+    with served(pages({"/": (200, "")}), None) as port:
+        found = trial(fitting(site(port)), observer)
+    assert found.tried[1:] == [f"  notes: http://127.0.0.1:{port}/ answers"]
+    assert (found.exit_code, found.warnings) == (ExitCode.OK, [])
+
+
+@pytest.mark.parametrize(("more", "told"), [({"page": "/gone"}, "a `page`"), ({"contains": "Notes"}, "without")])
+def test_a_wrong_page_is_a_difference(observer: Observer, more: dict[str, str], told: str) -> None:
+    with served(pages({"/": (200, "")}), None) as port:
+        found = trial(fitting(site(port, **more)), observer)
+    (difference,) = found.differences
+    assert difference.startswith("notes: through 127.0.0.1")
+    assert told in difference
+    assert (found.exit_code, found.tried) == (ExitCode.USAGE, [])
+
+
+def test_a_website_that_cannot_be_reached_is_a_difference(observer: Observer) -> None:
+    found = trial(fitting(site()), observer)
+    assert found.differences[0].startswith("notes: ")
+    assert found.exit_code == ExitCode.USAGE
+
+
+@pytest.mark.parametrize(("asleep", "why"), [("", "--read-only"), ("holdfast up", "it is asleep")])
+def test_what_was_not_tried_is_said_and_keeps_its_warning(asleep: str, why: str) -> None:
+    found = trial(replace(fitting(site()), asleep=asleep), "--read-only")
+    assert f"Not tried, so nothing is known of passwords, ports and pages: {why}." in found.lines()
+    assert (found.exit_code, found.warnings) == (ExitCode.OK, [WARNING])
+
+
+def test_who_comes_too_late_is_counted_and_not_called_well(observer: Observer, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(profile_trial, "_BEGIN_S", 0.0)
+    found = trial(fitting(site()), observer)
+    assert "not tried, for want of time" in "\n".join(found.lines())
+    assert (found.differences, found.warnings) == ([], [WARNING])
+
+
+def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
+    found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
+    made = fake(try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
+    monkeypatch.setattr(profile_trial, "store_of", lambda *_: made)
+
+
+@pytest.mark.parametrize("risks", [(), ("fsync is off",)])
+def test_a_store_tells_who_leads_and_why_no_run_would_stop_it(
+    observer: Observer, monkeypatch: pytest.MonkeyPatch, risks: tuple[str, ...]
+) -> None:
+    store(monkeypatch, list, *risks)
+    found = trial(fitting(profile_of(**DATABASE)), observer)
+    assert (found.tried[1:], found.exit_code) == (["  orders: orders-0 leads"], ExitCode.OK)
+    warned = "  orders: fsync is off (PG-104) [unsafe-setting]\n    So its primary is not hit without `allow.data_loss`"
+    assert (warned in "\n".join(found.lines())) == bool(risks)
+
+
+@pytest.mark.parametrize("try_out", [lambda: ["wrong password"], mock.Mock(side_effect=Unknown("wrong password"))])
+def test_a_store_that_lets_nobody_in_is_a_difference(
+    observer: Observer, monkeypatch: pytest.MonkeyPatch, try_out: Any
+) -> None:
+    store(monkeypatch, try_out)
+    found = trial(fitting(profile_of(**DATABASE)), observer)
+    assert (found.differences, found.exit_code) == (["orders: wrong password"], ExitCode.USAGE)
+
+
+def test_an_observer_that_no_node_starts_is_not_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rollout, "_PLACED_S", -1.0)
+    api = Nodes()
+    api.status_of = lambda *_: None
+    api.put("events", "earlier", install.NAMESPACE, message="looking up service account")
+    told = observer_for(api.cluster(), PLATFORM, site())
+    assert str(told).startswith("no node starts the suite's observer")
+    assert not api.all("daemonsets")
+
+
+@pytest.fixture
+def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[mock.Mock]:
+    """With a profile that fits its cluster; gives what would install the observer."""
+    monkeypatch.chdir(tmp_path)
+    Path("own.yaml").write_text("promises: [web]\ncluster: {namespace: site}\nweb: {site: {url: 'http://site'}}\n")
+    monkeypatch.setattr("holdfast.runner.profile_check.check", lambda *_: fitting(site()))
+    monkeypatch.setattr(profile_trial, "observer_for", installing := mock.Mock(return_value="no room"))
+    monkeypatch.setattr("holdfast.runner.profile_admission.dry_runs_for", lambda *_: None)
+    with small_api() as api:
+        own = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "HOLDFAST_STATE": str(tmp_path / "state")}
+        with mock.patch.dict(os.environ, own, clear=True):
+            os.environ["KUBECONFIG"] = str(api.write_kubeconfig(tmp_path, {"token": "good"}))
+            yield installing
+
+
+@pytest.mark.parametrize(("words", "why"), [([], "no room"), (["--read-only"], "--read-only")])
+def test_read_only_installs_nothing(
+    workspace: mock.Mock, capsys: pytest.CaptureFixture[str], words: list[str], why: str
+) -> None:
+    assert cli.main(["profile", "check", "own.yaml", *words]) == ExitCode.OK
+    assert f"ports and pages: {why}." in capsys.readouterr().out
+    assert workspace.called == (not words)
+
+
+def test_nothing_is_installed_where_no_run_could_begin(workspace: mock.Mock, monkeypatch: pytest.MonkeyPatch) -> None:
+    refused = replace(fitting(site()), refusals=[Refusal("It may not.", "", ExitCode.MISSING_RIGHT)])
+    monkeypatch.setattr("holdfast.runner.profile_check.check", lambda *_: refused)
+    assert cli.main(["profile", "check", "own.yaml"]) == ExitCode.MISSING_RIGHT
+    assert not workspace.called
+
+
+def test_nothing_is_installed_without_a_cluster(workspace: mock.Mock, capsys: pytest.CaptureFixture[str]) -> None:
+    assert cli.main(["--kubeconfig", "missing", "profile", "check", "own.yaml"]) == ExitCode.NO_PLATFORM
+    assert "not compared with a cluster" in capsys.readouterr().out
+    assert not workspace.called

@@ -1,0 +1,130 @@
+"""Drains and the node agent get the rights that the profile allows, and an account without them only skips."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+import yaml
+
+from holdfast.faults import drain
+from holdfast.faults.node_agent.fault import RIGHTS
+from holdfast.kube.kinds import kind_of
+from holdfast.kube.rbac import Permission
+from holdfast.profiles import Profile
+from holdfast.runner import rbac
+from holdfast.runner.needs import Needs
+from holdfast.runner.tags import needs
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import machine
+from support.tests.fakes.jobs_fake import WithJobs
+from support.tests.runner.test_rights import granted
+
+AGENT, EVERYBODY = {"node_agent": "a test cluster"}, {"drain": "a test cluster"}
+CORDON = {"cordon": "a test cluster"}
+NEW = {"patch nodes", "create pods/exec in holdfast", "create pods/eviction"}  # since 15a9604
+ENFORCE = "pod-security.kubernetes.io/enforce"
+
+
+def profile(**more: Any) -> Profile:
+    web = {"site": {"url": "http://till", "workloads": ["till"]}}
+    told = {"promises": ["web"], "cluster": {"namespace": "shop"}, "web": web}
+    return Profile.model_validate(told | {"workloads": {"till": {"deployment": "till"}}} | more)
+
+
+def printed(uses: str = "look faults", **more: Any) -> str:
+    return rbac.manifest([(profile(**more), uses.split())])
+
+
+def of_suite(manifest: str) -> set[Any]:
+    roles = [one for one in yaml.safe_load_all(manifest) if one["metadata"]["name"].startswith("holdfast-suite")]
+    return set(granted(yaml.safe_dump_all(roles)))
+
+
+def allows(manifest: str, right: Permission) -> bool:
+    kind = kind_of(right.kind)
+    resource = "/".join(filter(None, [kind.plural, right.subresource]))
+    return any((place, kind.group, resource, right.verb, "") in of_suite(manifest) for place in (right.namespace, None))
+
+
+def test_the_node_agent_adds_exec_in_the_own_namespace_and_its_label_and_nothing_else() -> None:
+    plain, allowed = printed(), printed(allow=AGENT)
+    assert of_suite(allowed) - of_suite(plain) == {
+        ("holdfast", "", "pods/exec", verb, "") for verb in ("get", "create")
+    }
+    assert all(allows(allowed, right) for right in RIGHTS)
+    manifests = (plain, allowed, printed("look", allow=AGENT))
+    labels = [next(yaml.safe_load_all(one))["metadata"]["labels"].get(ENFORCE) for one in manifests]
+    assert labels == [None, "privileged", None]
+
+
+def test_the_pods_of_other_teams_may_be_evicted_only_with_consent() -> None:
+    assert all(allows(printed(allow=CORDON), right) for right in drain.rights_of("shop"))
+    assert not allows(printed(allow=CORDON), Permission("create", "pods", "team", "eviction"))
+    assert all(allows(printed(allow=EVERYBODY), right) for right in drain.rights_of(None))
+    assert "name: holdfast-uncordon" in printed(allow=CORDON)
+
+
+@pytest.mark.parametrize(
+    "how",
+    [
+        {"allow": AGENT},
+        {"uses": "look"},
+        {"lacks": {"evict": "it is shared"}},
+        {"lacks": {"destructive": "it is shared"}},
+    ],
+)
+def test_who_may_not_drain_gets_no_hold_of_nodes(how: Any) -> None:
+    manifest = printed(**{"allow": EVERYBODY} | how)
+    assert not allows(manifest, Permission("patch", "nodes"))
+    assert not allows(manifest, Permission("create", "pods", "team", "eviction"))
+    assert "uncordon" not in manifest
+
+
+def lacking(tags: str, denied: set[str] = frozenset(), machines: bool = False, zones: str = "", **more: Any) -> str:
+    cluster = WithJobs()
+    cluster.denied = denied
+    for number, zone in enumerate(zones):
+        node = machine(f"node-{number}") | {"spec": {"unschedulable": zone.isupper()}}
+        node["metadata"]["labels"] = {"topology.kubernetes.io/zone": zone.lower()}
+        cluster.put("nodes", node)
+    platform = fake(name="existing", node_faults=object() if machines else None)
+    asked = needs(f"needs.{one}" for one in tags.split())
+    assert len(asked) == len(tags.split())
+    return Needs(cluster.as_cluster(), platform, profile(**more)).lacking(asked)
+
+
+def test_an_old_account_is_let_in_and_skips_only_what_needs_the_new_rights() -> None:
+    cluster = WithJobs()
+    cluster.denied = NEW
+    tags = [{"disruptive", "needs.drain"}, {"destructive", "needs.node_agent", "needs.node_loss", "needs.zones"}]
+    rbac.demand(cluster.as_cluster(), profile(allow=AGENT | EVERYBODY), rbac.uses_of(tags))
+    assert "may not patch nodes: `holdfast rights`" in lacking("drain", NEW, allow=CORDON)
+    assert "may not create pods/exec in holdfast: `holdfast rights`" in lacking("node_agent", NEW, allow=AGENT)
+    assert lacking("node_power node_loss", NEW, machines=True) == ""
+
+
+@pytest.mark.parametrize(
+    ("tags", "how", "told"),
+    [
+        ("node_agent", {}, "allow: {node_agent: ...}"),
+        ("node_agent", {"allow": AGENT}, ""),
+        ("drain", {"allow": AGENT}, "allow: {cordon: ...}"),
+        ("drain", {"allow": EVERYBODY}, ""),
+        ("drain", {"denied": {"create pods/eviction"}, "allow": CORDON}, ""),
+        ("drain", {"denied": {"create pods/eviction"}, "allow": EVERYBODY}, "may not create pods/eviction"),
+        ("drain", {"lacks": {"evict": "it is shared"}}, "it is shared"),
+        ("drain", {"lacks": {"destructive": "it is shared"}}, "it is shared"),
+        ("node_power", {"allow": AGENT}, "cannot make nodes fail"),
+        ("node_power node_network node_loss", {"allow": AGENT}, ""),
+        ("node_power node_loss", {}, "cut off instead (it needs the node agent"),
+        ("node_power node_loss", {"allow": AGENT, "lacks": {"destructive": "it is shared"}}, "it is shared"),
+        ("zones", {}, "names none"),
+        ("zones", {"zones": "aaB"}, "names one"),
+        ("zones", {"zones": "ab"}, ""),
+        ("freezing", {"allow": AGENT, "lacks": {"exec": "no shell"}}, ""),
+    ],
+)
+def test_why_a_scenario_is_skipped(tags: str, how: Any, told: str) -> None:
+    why = lacking(tags, **how)
+    assert told in why if told else not why

@@ -1,0 +1,148 @@
+"""`holdfast rights` changes nothing cluster-wide without a consent, as rbac.md says, and spares other teams' roles."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+import pytest
+import yaml
+
+from holdfast.base.errors import Skipped
+from holdfast.base.paths import examples_dir, shipped_dir
+from holdfast.observer.probe_pods import ProbePods
+from holdfast.profiles import Profile, load_profile
+from holdfast.profiles.differences import Allow, Lacks
+from holdfast.profiles.observer import Source
+from holdfast.runner import rbac
+from holdfast.runner.rights_command import is_privileged_for_others
+from support.tests.fakes.jobs_fake import WithJobs
+from support.tests.fakes.nodes_fake import Nodes
+from support.tests.runner.test_rights import granted
+from support.tests.runner.test_rights_of_node_faults import AGENT, CORDON, lacking, profile
+
+STORES = {
+    "postgres": {"orders": {"statefulset": "orders", "account": {"secret": "orders/password"}}},
+    "redis": {"cache": {"statefulset": "cache"}},
+}
+MINIMAL = {
+    kind: Profile.model_validate({"promises": [kind], "cluster": {"namespace": "shop"}, kind: section})
+    for kind, section in STORES.items()
+} | {"web": profile(), "with a pull secret": profile(observer={"pull_secret": "key"})}
+SHIPPED = sorted(
+    str(file.relative_to(examples_dir()))
+    for pattern in ("*/profile.yaml", "*/profiles/*.yaml", "setups/*/profile*.yaml")
+    for file in examples_dir().glob(pattern)
+)
+
+
+def loaded(name: str) -> Profile:
+    return MINIMAL.get(name) or load_profile(str(examples_dir() / name))
+
+
+def changes(one: Profile) -> set[tuple[str, str]]:
+    """Verb and resource of each cluster-wide right that does more than read, if every use is asked for."""
+    rights = granted(rbac.manifest([(one, rbac.uses())]))
+    wide = {(verb, resource) for place, _, resource, verb, _ in rights if place is None}
+    return {(verb, resource) for verb, resource in wide if verb not in ("get", "list") or resource == "pods/exec"}
+
+
+def documented() -> dict[str, set[tuple[str, str]]]:
+    """The rows of the table of consents, which have `verb verb: resource, resource` in their second cell."""
+    text = (shipped_dir() / "support/docs/rbac.md").read_text()
+    return {
+        key: {
+            (verb, resource)
+            for verbs, resources in re.findall(r"`([a-z ]+): ([a-z/, ]+)`", cell)
+            for verb in verbs.split()
+            for resource in resources.split(", ")
+        }
+        for key, cell in re.findall(r"^\| `allow\.(\w+)` \|([^|]*)\|", text, re.MULTILINE)
+    }
+
+
+@pytest.mark.parametrize("name", [*MINIMAL, *SHIPPED])
+def test_without_a_consent_nothing_can_be_changed_cluster_wide(name: str) -> None:
+    others = Allow(data_loss="a test", node_agent="a test")
+    assert changes(loaded(name).model_copy(update={"allow": others, "lacks": Lacks()})) == set()
+
+
+def test_only_the_set_ups_of_holdfasts_own_cluster_ship_such_a_consent() -> None:
+    assert {name.partition("/")[0] for name in SHIPPED if changes(loaded(name))} == {"setups"}
+
+
+@pytest.mark.parametrize("key", ["cordon", "drain", "namespaces"])
+def test_each_consent_adds_what_the_manual_says(key: str) -> None:
+    some = [*MINIMAL.values(), load_profile("bud-stack")]
+    added = {right for one in some for right in changes(one.model_copy(update={"allow": Allow(**{key: "a test"})}))}
+    assert added
+    assert added == documented()[key]
+
+
+def test_the_janitors_role_for_nodes_is_printed_since_the_account_cannot_make_it() -> None:
+    for uses, printed in ((["look", "faults", "machines"], True), (["look", "faults"], False)):
+        assert ("name: holdfast-janitor" in rbac.manifest([(profile(), uses)])) is printed
+
+
+@pytest.mark.parametrize(
+    ("need", "more"), [("network_policies", {}), ("own.clusters", {"own": {"clusters": True}})], ids=["", "clusters"]
+)
+@pytest.mark.parametrize("allowed", [False, True])
+def test_an_account_that_may_not_create_namespaces_is_let_in_and_skips(need: str, more: Any, allowed: bool) -> None:
+    cluster, more = WithJobs(), more | {"allow": {"namespaces": "a test"} if allowed else {}}
+    cluster.denied = {"create namespaces", "patch namespaces", "create clusterroles", "patch clusterroles"}
+    rbac.demand(cluster.as_cluster(), profile(**more), rbac.uses_of([{f"needs.{need}", "needs.node_power"}]))
+    why = lacking(need, cluster.denied, **more)
+    assert "may not create namespaces in the whole cluster: `holdfast rights` prints" in why
+    assert ("allow: {namespaces: ...}" in why) is not allowed
+    with pytest.raises(Skipped, match="may not create namespaces"):
+        ProbePods(cluster.as_cluster(), "run", lambda *_: pytest.fail("nothing is to be removed"), Source()).namespace()
+
+
+def test_an_account_that_has_these_rights_needs_no_consent() -> None:
+    assert lacking("own.clusters", {"patch nodes"}, own={"clusters": True}) == ""
+
+
+def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str, str], Any]:
+    one = profile(cluster={"namespace": namespace}, **more)
+    bodies = yaml.safe_load_all(rbac.manifest([(one, rbac.uses())], user))
+    return {(body["kind"], body["metadata"].get("namespace"), body["metadata"]["name"]): body for body in bodies}
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [(("shop", ""), ("blog", "")), (("shop", "ann"), ("blog", "bob")), (("shop", "ann"), ("shop", "bob"))],
+)
+def test_what_two_teams_both_apply_is_the_same(first: Any, second: Any) -> None:
+    ours, theirs = objects(*first, allow={"drain": "a test", "namespaces": "a test"}), objects(*second, allow=CORDON)
+    assert [key for key in ours.keys() & theirs.keys() if ours[key] != theirs[key]] == []
+    assert {ours[key]["metadata"]["labels"][rbac.RIGHTS_FOR] for key in ours.keys() - theirs.keys()} == {first[0]}
+
+
+def test_the_label_that_another_teams_node_agent_needs_is_kept() -> None:
+    cluster = WithJobs()
+    for (kind, namespace, _), body in objects("shop", allow=AGENT).items():
+        cluster.put(f"{kind.lower()}s", body, namespace)
+    assert is_privileged_for_others(cluster.as_cluster(), ["holdfast-suite.blog"])
+    assert not is_privileged_for_others(cluster.as_cluster(), ["holdfast-suite.shop"]), "the team has withdrawn it"
+    assert "enforce: privileged" in rbac.manifest([(profile(), ["look"])], privileged=True)
+
+
+def test_an_account_that_cannot_see_who_needs_that_label_keeps_it() -> None:
+    api = Nodes()
+    api.put("namespaces", "holdfast", metadata={"labels": {"pod-security.kubernetes.io/enforce": "privileged"}})
+    api.forbidden.add(("list", "roles"))
+    assert is_privileged_for_others(api.cluster(), [])
+
+
+def test_in_the_teams_namespace_only_the_janitors_role_may_be_deleted() -> None:
+    rights = granted(rbac.manifest([(profile(), ["look", "faults"])]))
+    deleted = {
+        (place == "holdfast", resource, name)
+        for place, _, resource, verb, name in rights
+        if verb == "delete" and resource in ("roles", "rolebindings", "serviceaccounts")
+    }
+    assert {one[1:] for one in deleted if not one[0]} == {
+        (one, "holdfast-janitor") for one in ("roles", "rolebindings")
+    }
+    assert "serviceaccounts" not in {one[1] for one in deleted}

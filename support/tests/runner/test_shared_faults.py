@@ -1,0 +1,135 @@
+"""One fault serves several promises: the shipped features run with steps that only note their sentence."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from holdfast.base.catalogue import promises
+from holdfast.base.feature_files import features_of, read
+from holdfast.base.paths import shipped_dir
+from holdfast.report.first_page import issues
+from holdfast.runner import shared_faults
+from holdfast.runner.conclusion import verdict_of
+from holdfast.runner.order import is_chosen
+from holdfast.runner.reading.selection import settings_of
+from holdfast_lab import prove
+from support.tests.runner.test_own_run import FORMATS
+
+FILE = shipped_dir() / "features/postgres/failover.feature"
+ACCEPTS, WHOLE, KEPT, ONE = "accepts new data", "is complete again", "is still there", "never more than one"
+ENVIRONMENT = """
+from holdfast.runner import shared_faults
+def after_step(context, step):
+    shared_faults.decide_after(context.scenario, step)
+"""
+STEPS = """
+import os
+from behave import step, use_step_matcher
+from holdfast.base.waiting import Unknown
+use_step_matcher("re")
+@step("(?P<sentence>(?:data|the|another|there|every) (?!watchdog is)[^,]*)")
+def any_step(context, sentence):
+    with open("diary", "a") as diary:
+        diary.write(sentence + "\\n")
+    if os.environ["UNKNOWN"] in sentence:
+        raise Unknown(f"Not seen: {sentence}")
+    assert not any(words in sentence for words in os.environ["RED"].split(",")), f"Untrue: {sentence}"
+"""
+
+
+def run(folder: Path, name: str, red: str = "-", unknown: str = "-"):
+    (folder / "features/postgres").mkdir(parents=True)
+    (folder / "steps").mkdir()
+    shutil.copy(FILE, folder / "features/postgres")
+    (folder / "environment.py").write_text(ENVIRONMENT)
+    (folder / "steps/steps.py").write_text(STEPS)
+    words = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *FORMATS]
+    variables = {**os.environ, "HOLDFAST_RUN_DIR": str(folder), "RED": red, "UNKNOWN": unknown}
+    words += ["--name", name, str(folder / "features")]
+    ended = subprocess.run(words, cwd=folder, env=variables, capture_output=True, text=True, timeout=90, check=False)
+    assert ended.returncode == 1, ended.stdout + ended.stderr
+    found = prove.outcomes(folder / "results")
+    return {promise: one.statuses for promise, one in found.items()}, (folder / "diary").read_text()
+
+
+def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
+    statuses, diary = run(tmp_path, "and only one leads", red=KEPT, unknown=ACCEPTS)
+    assert statuses == {"PG-103": ["broken"], "PG-104": ["failed"], "PG-105": ["passed"]}
+    assert ONE in diary
+    verdict = verdict_of(tmp_path / "results")
+    (check,) = verdict.checks
+    assert check.status == "failed"
+    assert "Also:      Not seen: the database accepts" in check.message
+    (broken,), (unknown,) = issues(verdict, "failed"), issues(verdict, "broken")
+    assert (KEPT in broken.words, broken.results[0].promises) == (True, ["PG-104"])
+    assert (ACCEPTS in unknown.words, unknown.results[0].promises) == (True, ["PG-103"])
+
+
+@pytest.mark.parametrize(
+    ("red", "statuses", "restarted"),
+    [
+        (ACCEPTS, {"PG-102": ["failed"], "PG-104": ["passed"]}, True),
+        (WHOLE, {"PG-102": ["passed"], "PG-104": ["failed"]}, False),
+        (KEPT, {"PG-102": ["passed"], "PG-104": ["failed"]}, False),
+        ("is restarted", {"PG-102": ["passed"], "PG-104": ["failed"]}, True),
+        ("database crashes", {"PG-102": ["failed"], "PG-104": ["failed"]}, False),
+    ],
+)
+def test_another_fault_follows_only_for_a_promise_that_is_not_red(tmp_path, red, statuses, restarted):
+    found, diary = run(tmp_path, "later all databases restart", red=red)
+    assert found == statuses
+    assert ("is restarted" in diary) is restarted
+
+
+def chosen(*arguments):
+    """For each selected scenario its promises, and its steps."""
+    feature, config = read(FILE), settings_of(arguments)
+    shared_faults.divide([feature], config)
+    found = [one for one in feature.walk_scenarios() if is_chosen(one, config)]
+    return [
+        ([tag for tag in one.tags if tag in promises()], [f"{s.keyword} {s.name}" for s in one.steps]) for one in found
+    ]
+
+
+def test_a_tag_selects_only_the_steps_of_its_promise():
+    assert chosen("--tags", "@PG-102")[1] == (
+        ["PG-102"],
+        ["When the leading database crashes", "Then the database accepts new data again within 30 seconds"],
+    )
+    assert chosen("--tags", "@PG-105")[0][1][1:] == ["Then there was never more than one leading database"]
+
+
+def test_to_leave_one_promise_out_keeps_the_others_of_its_fault():
+    assert [ids for ids, _ in chosen("--tags", "@needs.freezing and not @PG-103")] == [
+        ["PG-104", "PG-105"],
+        ["PG-104", "PG-105"],
+        ["PG-107"],
+    ]
+    assert [ids for ids, _ in chosen("--tags", "@PG-103 and @PG-105")] == [["PG-103", "PG-104", "PG-105"]]
+
+
+@pytest.mark.parametrize(
+    ("name", "ids"),
+    [
+        ("Nothing confirmed is lost when the leading database is killed", [["PG-104"]]),
+        ("^Only one database leads when a leader that hung goes on$", [["PG-104", "PG-105"]]),
+        ("soon after the leading database crashes", [["PG-102"]]),
+        ("leading database crashes", [["PG-102", "PG-104"]]),
+        ("leading database is killed", [["PG-102", "PG-104"]]),
+        ("and only one leads", [["PG-103", "PG-104", "PG-105"]]),
+    ],
+)
+def test_an_earlier_name_selects_what_it_did_and_a_part_of_todays_everything(name, ids):
+    assert [found for found, _ in chosen("--name", name)] == ids
+
+
+def test_every_earlier_name_leads_to_a_scenario_of_its_promise():
+    scenarios = [one for _, feature in features_of() for one in feature.walk_scenarios()]
+    tags = {one.name.partition(" -- @")[0]: one.effective_tags for one in scenarios}
+    pairs = [(one.id, new) for one in promises().values() for new in one.formerly.values()]
+    assert pairs
+    assert [pair for pair in pairs if pair[0] not in tags.get(pair[1], ())] == []

@@ -1,0 +1,24 @@
+"""One Prometheus and one observer for the tests of this folder."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from holdfast.observer.observer import Observer
+from support.tests.fakes.kubelet_fake import api_before, real_agent
+from support.tests.scenario.stop_conditions.prometheus import Prometheus, prometheus
+
+
+@pytest.fixture(scope="package")
+def metrics(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
+    with prometheus(tmp_path_factory.mktemp("prometheus")) as made:
+        yield made
+
+
+@pytest.fixture(scope="package")
+def observer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Observer]:
+    folder = tmp_path_factory.mktemp("observer")
+    with real_agent(folder) as port, api_before(port, folder) as ways:
+        yield Observer(ways.cluster)

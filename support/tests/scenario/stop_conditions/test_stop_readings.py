@@ -1,0 +1,201 @@
+"""Stop conditions as a real agent reads them from a real Prometheus and from pages."""
+
+from __future__ import annotations
+
+import base64
+import json
+import socket
+import threading
+from http.server import BaseHTTPRequestHandler
+from typing import Any, cast
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import ExitCode
+from holdfast.base.stops import Trip
+from holdfast.observer.observer import HttpAnswer, Observer, ObserverError
+from holdfast.profiles import Profile
+from holdfast.runner.profile_trial import tried
+from holdfast.scenario.stop_conditions import StopConditions
+from support.tests.fakes.certificates import issue, served
+from support.tests.fakes.faults_fakes import FakeCluster
+from support.tests.runner.test_profile_trial import PLATFORM, fitting
+from support.tests.scenario.stop_conditions.prometheus import Prometheus
+
+PATIENT_S = 30.0  # for an answer, where the test is not about time
+TOKEN, AUTHORITY = "t0ken-of-the-test", issue("ours")
+
+
+def profile_of(**conditions: Any) -> Profile:
+    return Profile.model_validate({"promises": [], "cluster": {"namespace": "shop"}, "stop_when": conditions})
+
+
+def home() -> FakeCluster:
+    cluster, data = FakeCluster(), {"token": f"{TOKEN}\n", "wrong": "another-one"}
+    coded = {key: base64.b64encode(value.encode()).decode() for key, value in data.items()}
+    cluster.put("secrets", {"metadata": {"name": "watch"}, "data": coded}, "shop")
+    cluster.put("configmaps", {"metadata": {"name": "watch"}, "data": {"ca.crt": AUTHORITY.pem}}, "shop")
+    return cluster
+
+
+def read(observer: Any, within: float = PATIENT_S, **condition: Any) -> Trip | None:
+    conditions = StopConditions(profile_of(errors=condition), home().as_cluster(), lambda: observer, within)
+    return conditions.prepare() or conditions.read()
+
+
+def told(trip: Trip | None) -> str:
+    return f"{trip.words}: {trip.detail}" if trip else "goes on"
+
+
+class Page(BaseHTTPRequestHandler):
+    """/<status>, or /private for those who sign in."""
+
+    def do_GET(self) -> None:
+        known = (f"Bearer {TOKEN}", f"Basic {base64.b64encode(f'me:{TOKEN}'.encode()).decode()}")
+        inside = self.headers["Authorization"] in known and self.headers["X-Scope-OrgID"] == "7"
+        what = self.path.split("/")[1]
+        self.send_response((200 if inside else 401) if what == "private" else int(what))
+        self.end_headers()
+        self.wfile.write(b"all is well")
+
+    def log_message(self, *_: object) -> None:
+        """Quiet."""
+
+
+LAST = "last_over_time(errors[1h])"
+
+
+@pytest.mark.parametrize(
+    ("query", "bounds", "words"),
+    [
+        (LAST, {"above": 0.31, "below": 0.01}, "goes on"),
+        (LAST, {"above": 0.05}, f'"errors" was 0.31, above its limit of 0.05: {LAST} is 0.31 for {{'),
+        (LAST, {"above": 0.05}, 'path="/pay"'),
+        (LAST, {"below": 0.02}, "was 0.01, below its limit of 0.02"),
+        (f"-{LAST}", {"below": -0.3}, "was -0.31, below"),
+        ("1.0000001", {"above": 1}, "was 1.0000001, above its limit of 1:"),
+        (f"{LAST} / 0", {"above": 1}, "was inf, above"),
+        (f"({LAST} - 0.01) / ({LAST} - 0.01)", {"above": 5}, "is NaN for {"),
+        ("nothing", {"above": 1}, "could not be read: nothing has no result"),
+        ("nothing or vector(0)", {"above": 0}, "goes on"),
+        ("errors[1h]", {"above": 1}, "the result is a matrix"),
+        ('"text"', {"above": 1}, "the result is a string"),
+        ("rat(errors[1m])", {"above": 1}, 'unknown function with name "rat"'),
+    ],
+)
+def test_any_one_series_trips_and_so_does_no_number(
+    metrics: Prometheus, observer: Observer, query: str, bounds: dict[str, float], words: str
+) -> None:
+    metrics.set('errors{path="/"}', 0.01)
+    metrics.set('errors{path="/pay"}', 0.31)
+    assert words in told(read(observer, url=f"{metrics.url}/", query=query, **bounds))
+
+
+@pytest.mark.parametrize(
+    ("path", "more", "words"),
+    [
+        ("200", {"contains": "is\u00a0well"}, "goes on"),
+        ("404", {"status": 404}, "goes on"),
+        ("503", {}, "answered with status 503 instead of 200"),
+        ("302", {}, "answered with status 302 instead of 200"),
+        ("200", {"contains": "Basket"}, 'answered without the words "Basket"'),
+        ("200", {"query": "up", "below": 1}, "is this Prometheus?"),
+        ("private", {"token": "watch/token"}, "goes on"),
+        ("private", {"user": "me", "password": "watch/token"}, "goes on"),
+        ("private", {"token": "watch/wrong", "query": "up", "below": 1}, "status 401, and no result of a query; name"),
+        ("private", {"token": "watch/gone"}, "could not be read: no Secret in shop has anything at watch/gone"),
+    ],
+)
+def test_pages_and_credentials(observer: Observer, path: str, more: dict[str, Any], words: str) -> None:
+    with served(Page, None) as port:
+        trip = read(observer, url=f"http://127.0.0.1:{port}/{path}", headers={"X-Scope-OrgID": 7}, **more)
+    assert words in told(trip)
+
+
+@pytest.mark.parametrize(
+    ("name", "more", "words"),
+    [
+        ("127.0.0.1", {"authority": "watch/ca.crt"}, "goes on"),
+        ("other.example", {"authority": "watch/ca.crt"}, "mismatch"),
+        ("127.0.0.1", {}, "CERTIFICATE_VERIFY_FAILED"),
+        ("other.example", {"verify": False}, "goes on"),
+        ("127.0.0.1", {"authority": "watch/token"}, "has a PEM certificate at watch/token"),
+    ],
+)
+def test_certificates_are_verified(observer: Observer, name: str, more: dict[str, Any], words: str) -> None:
+    with served(Page, issue("site", AUTHORITY, [name]).context()) as port:
+        assert words in told(read(observer, url=f"https://127.0.0.1:{port}/200", **more))
+
+
+@pytest.mark.parametrize(
+    ("more", "strict", "words"),
+    [
+        ({"warnings": ["receive series from store-1: rpc error"]}, False, "has a warning: receive series from store-1"),
+        ({"warnings": ["PromQL warning: encountered a mix of histograms and floats"]}, False, "may be partial"),
+        ({"isPartial": True}, False, "could not be read: http://metrics: the answer is partial"),
+        ({"isPartial": False, "warnings": ["PromQL info: metric might not be a counter"]}, False, "goes on"),
+        ({"infos": ["PromQL info: metric might not be a counter"]}, True, "goes on"),
+        ({"warnings": ["a store is missing"]}, True, "may be partial"),
+    ],
+)
+def test_a_partial_answer_is_no_reading(more: dict[str, Any], strict: bool, words: str) -> None:
+    """`strict`: the server refuses parameters that it does not know."""
+    asked = []
+
+    def http(question: dict[str, Any], _: float) -> HttpAnswer:
+        asked.append(question["url"])
+        if strict and "partial_response" in question["url"]:
+            return HttpAnswer(400, {}, 'Unknown name "partial_response"', 0.0, "")
+        data = {"resultType": "vector", "result": [{"metric": {}, "value": [1, "0"]}]}
+        return HttpAnswer(200, {}, json.dumps({"status": "success", "data": data, **more}), 0.0, "")
+
+    observer = MagicMock(agents=lambda: [MagicMock(http=http)])
+    assert words in told(read(observer, url="http://metrics", query="errors or vector(0)", above=1))
+    assert {"partial_response=false", "deny_partial_response=1"} <= {*asked[0].split("&")}
+
+
+def test_a_server_that_is_silent_or_gone_trips(observer: Observer) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        url = f"http://127.0.0.1:{silent.getsockname()[1]}/"
+        assert told(read(observer, 0.2, url=url)).startswith('"errors" could not be read')
+    assert "not connected" in told(read(observer, url=url))
+
+
+@pytest.mark.parametrize("trouble", ["silent", "unreachable", "cannot connect"])
+def test_another_observer_reads_for_one_that_the_fault_has_cut_off(observer: Observer, trouble: str) -> None:
+    over, lost = threading.Event(), MagicMock()
+    lost.http.side_effect = {
+        "silent": lambda *_: over.wait(2 * PATIENT_S),
+        "unreachable": ObserverError("the observer on two cannot be reached"),
+        "cannot connect": lambda *_: HttpAnswer(0, {}, "", 0, "not connected"),
+    }[trouble]
+    both = MagicMock(agents=lambda: [lost, *observer.agents()])
+    with served(Page, None) as port:
+        assert read(both, url=f"http://127.0.0.1:{port}/200") is None
+        assert "status 503" in told(read(both, url=f"http://127.0.0.1:{port}/503"))
+    assert "could not be read" in told(read(MagicMock(agents=lambda: [lost]), 0.1, url="http://shop/"))
+    over.set()
+    assert lost.http.call_args.args[0]["url"] == "http://shop.shop.svc/"
+
+
+def test_profile_check_tries_each_once(
+    metrics: Prometheus, observer: Observer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(StopConditions.__init__, "__defaults__", (PATIENT_S,))
+    metrics.set("queue", 3)
+    well = {"url": metrics.url, "query": "last_over_time(queue[1h])", "above": 10}
+    cluster = cast(Any, home())
+    found = tried(fitting(profile_of(queue=well)), cluster, PLATFORM, observer)
+    assert (found.exit_code, found.tried[1:]) == (ExitCode.OK, ['  "queue" is 3'])
+    three = profile_of(queue=well | {"above": 2}, typo=well | {"query": "qeue"}, shut=well | {"token": "no/token"})
+    found = tried(fitting(three), cluster, PLATFORM, observer)
+    assert found.exit_code == ExitCode.USAGE
+    assert [one.partition(", so a run would break nothing")[0] for one in found.differences] == [
+        'stop_when: "queue" was 3, above its limit of 2',
+        'stop_when: "typo" could not be read',
+        'stop_when: "shut" could not be read',
+    ]
+    assert tried(fitting(three), cluster, PLATFORM, "--read-only").tried == [
+        "The stop conditions were not tried: --read-only."
+    ]

@@ -1,0 +1,136 @@
+"""One incident after another: judged against its limit, with the causes that were seen beside the customers."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Unknown, mismatch
+from holdfast.checks import served
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import DIRECT, Traffic
+from holdfast.scenario.world import World
+from holdfast.stores import ledger
+from holdfast.stores.failover import SecondFailure, judge_second
+from holdfast.stores.postgres.failover import PostgresFailover
+from holdfast.stores.redis.failover import MasterFailover
+from holdfast.verdicts.downtime import Moment
+from holdfast_examples.jewelry_shop.binding.customers import SALES
+from support.tests.checks.test_views import CACHE, DATABASE, POD, watched
+from support.tests.controls.control import fake
+from support.tests.controls.customers import (
+    FAULT,
+    IN_EFFECT,
+    INJECTION,
+    NO_WORLD,
+    SETTINGS,
+    attempts,
+    customers,
+    ended,
+    failover,
+    happened,
+)
+
+
+def seen_by(incident: Any) -> Any:
+    """The incident in a world of its own, whose Redis is not whole."""
+    system = MagicMock()
+    system.cache.view.return_value = CACHE
+    system.cache.unsettled.return_value = ["redis-0 has 0 online replicas instead of 2"]
+    incident.world = fake(installation=system, suite=fake(limits=Limits()))
+    return incident
+
+
+@pytest.mark.parametrize(
+    ("sales", "direct", "verdict", "cause"),
+    [
+        (20.0, 15.0, "kept", ""),
+        (44.0, 15.0, "broken", "pods confirm no write although the leader does"),
+        (0.0, 44.0, "broken", ""),  # new connections to the leader are what shows it
+        (44.0, 44.0, "broken", "customers were told: "),
+    ],
+)
+def test_sales_and_new_connections_must_be_served_in_time(
+    sales: float, direct: float, verdict: str, cause: str
+) -> None:
+    judged = seen_by(failover([*attempts(SALES, sales), *attempts(DIRECT, direct)])).judge(30)
+    assert judged.verdict.kind == verdict
+    assert cause in "\n".join(judged.causes)
+    assert dict(judged.figures)["led after"] == "db-1 on timeline 5"
+
+
+@pytest.mark.parametrize(("away", "verdict"), [(20.0, "kept"), (44.0, "broken")])
+def test_a_database_without_customers_is_judged_by_the_writers_of_the_suite(away: float, verdict: str) -> None:
+    run = ended(attempts(DIRECT, away))
+    traffic = Traffic(run, "l", DIRECT, run.journal, who="programs", written="writes")
+    judged = seen_by(happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS))).judge(30)
+    assert judged.verdict.kind == verdict
+    assert "programs were told" in "\n".join(judged.causes)
+    assert "pods confirm" not in "\n".join(judged.causes), "there is no application that could be late"
+    assert "programs away" in dict(judged.figures)
+
+
+def test_a_second_failure_is_counted_from_itself() -> None:
+    second = SecondFailure(POD, INJECTION, Moment(FAULT + 10, FAULT + 10.5))
+    judged = judge_second(seen_by(failover(attempts(SALES, 35.0))), second, 30)
+    assert judged.verdict.kept
+    assert dict(judged.figures)["customers away"] == "24.40 to 25.05 s"
+
+
+def test_enough_customers_must_be_served_after_the_moment_that_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+    awaited: list[float] = []
+    monkeypatch.setattr(Traffic, "settle", lambda _, since, within, spent: awaited.append(since))
+    seen_by(failover(attempts(SALES, 35.0))).judge(30, Moment(FAULT + 10, FAULT + 10.5))
+    assert awaited == [FAULT + 10.5]
+
+
+def test_a_master_that_stays_away_is_explained_by_its_redis() -> None:
+    lost = seen_by(happened(MasterFailover(NO_WORLD, customers(attempts(SALES, 44.0)), POD, CACHE)))
+    judged = lost.judge(30)
+    assert judged.verdict.kind == "broken"
+    assert judged.causes[0] == "redis-0 has 0 online replicas instead of 2"
+
+
+def test_the_list_of_sales_is_read_when_the_application_is_back() -> None:
+    traffic = MagicMock()
+    traffic.listed.side_effect = [Unknown("no application instance answers"), []]
+    assert ledger._listed(traffic) == []
+
+
+def test_what_nobody_broke_cannot_be_judged() -> None:
+    world = World(MagicMock(), "js503")
+    with pytest.raises(Unknown, match="nothing was broken yet"):
+        PostgresFailover.of(world)
+    world.incident = happened(MasterFailover(world, customers([]), POD, watched()))
+    assert Incident.of(world) is world.incident
+    with pytest.raises(Unknown, match="what was broken tells nothing of this: db-0"):
+        PostgresFailover.of(world)
+
+
+@pytest.mark.parametrize(("longer", "kept"), [(0.5, True), (0.1, False), (1.0, False)])
+def test_customers_who_wait_longer_are_told_from_those_of_before(longer: float, kept: bool) -> None:
+    slow = [replace(one, end=one.end + longer) if one.start >= IN_EFFECT else one for one in attempts(SALES)]
+    incident = happened(Incident(NO_WORLD, customers(slow), None))
+    incident.world = fake(things=fake(get=lambda _: fake(open=[])))  # the failure is over
+    assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
+    few = happened(Incident(incident.world, customers(slow[200:]), None))
+    with pytest.raises(Unknown, match="too few customers came: 101 before"):
+        served.waits(few)
+
+
+def test_customers_who_get_nothing_while_others_should_only_wait_are_told_of() -> None:
+    away = [replace(one, outcome="fail", error="504") if one.start >= IN_EFFECT else one for one in attempts(SALES)]
+    incident = happened(Incident(NO_WORLD, customers(away), None))
+    incident.world = fake(things=fake(get=lambda _: fake(open=[])))
+    assert "customers got nothing: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
+
+
+def test_customers_are_back_only_when_the_last_of_their_kinds_is() -> None:
+    traffic = customers([*attempts(SALES, 1.0), *attempts("pages", 40.0)])
+    traffic.beside, traffic.titles = ["pages"], {"pages": "pages"}
+    verdict = seen_by(happened(Incident(NO_WORLD, traffic, None))).judge(30).verdict
+    assert (verdict.kind, verdict.reason) == ("broken", "pages: away for 39.85 to 40.15 s, promised 30 s")

@@ -1,0 +1,222 @@
+"""One outage has one figure in verdict, table and chart; an invalid one has none; a lost write is no success."""
+
+from dataclasses import replace
+from math import inf
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base.waiting import Broken
+from holdfast.report import outages as published
+from holdfast.report.charts import FAIL, LOST, _brackets
+from holdfast.report.outages import Outage, length_of
+from holdfast.scenario import judgement, lost_writes
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.outages import publish
+from holdfast.stores.failover import demand_writes
+from holdfast.verdicts.downtime import Moment
+from holdfast.verdicts.gaps import gaps, longest
+from holdfast.verdicts.ledger import LedgerVerdict, name_of
+from holdfast_examples.jewelry_shop.binding.customers import SALES
+from support.tests.controls.customers import FAULT, INJECTION, NO_WORLD, attempts, customers, happened
+from support.tests.scenario.test_incident import seen_by
+
+CRASH = replace(INJECTION, fault=SimpleNamespace(kind="killed", target="db-0", seconds=0.0))
+
+
+@pytest.fixture
+def report(monkeypatch):
+    """Ends the scenario of an incident, and returns what it has published."""
+    made = SimpleNamespace(rows=[], charts=[], figures=[])
+
+    def attach(_, told):
+        made.rows += [Outage(**one) for one in (told if isinstance(told, list) else [told])]
+
+    monkeypatch.setattr(published, "attach_json", attach)
+    monkeypatch.setattr(judgement, "failover_chart", lambda chart: made.charts.append(chart) or "")
+    monkeypatch.setattr(judgement, "attach_table", lambda _, __, rows: made.figures.extend(rows))
+
+    def end(incident):
+        publish(incident.traffic, struck=True)
+        return made
+
+    return end
+
+
+def crash(sales, **ways):
+    traffic = customers([*sales, *(one for own in ways.values() for one in own)])
+    traffic.beside, traffic.titles = list(ways), {SALES: "sales", **{name: f"by {name}" for name in ways}}
+    traffic.journal.marks["before"] = FAULT
+    return seen_by(happened(Incident(NO_WORLD, traffic, None), injection=CRASH))
+
+
+def slow(found, since, seconds):
+    """Requests that hang for so long, and then succeed."""
+    return [replace(one, end=since + seconds) if since <= one.start < since + seconds else one for one in found]
+
+
+def failed_early(found):
+    return [replace(found[0], outcome="fail"), *found[1:]]
+
+
+def lose(incident, since, until):
+    names = [name_of(SALES, seq) for seq in range(int(since * 10), int(until * 10))]
+    return lost_writes.of_store(incident, [LedgerVerdict("db-1", 1200, 300, 0, names, (), (), (), 0, 0)])
+
+
+@pytest.mark.parametrize(
+    "sales",
+    [attempts(SALES), attempts(SALES, 12), attempts(SALES, 44), attempts(SALES, 99), slow(attempts(SALES, 3), 50, 8)],
+    ids=["none", "kept", "broken", "for good", "a hang that is longer than the failures"],
+)
+def test_verdict_table_and_chart_have_the_same_figure(report, sales):
+    incident = crash(sales)
+    verdict = incident.judge(30).verdict
+    told = report(incident)
+    (row,), (chart,) = told.rows, told.charts
+    (drawn,) = chart.outages
+    assert f"away for {length_of(row)}" in verdict.reason
+    assert (chart.title, drawn.words) == (f"Sales: {verdict.reason}", length_of(row))
+    assert (drawn.lower.length, drawn.upper.length) == pytest.approx((row.least, row.most or inf))
+
+
+def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(report):
+    incident = crash(attempts(SALES, 35))
+    incident.judge(10, Moment(FAULT + 30, FAULT + 30.5), after="it had ended")
+    told = report(incident)
+    rows = [(one.after, length_of(one), one.promised) for one in told.rows]
+    assert rows == [("it had ended", "4.40 to 5.05 s", 10), ("", "34.85 to 35.15 s", None)]
+    drawn = {name: (span.start, words) for name, _, span, words in _brackets(told.charts[0])}
+    assert drawn == {
+        "away after it had ended": (30, "4.40 to 5.05 s"),
+        "away in all": (pytest.approx(-0.1), "34.85 to 35.15 s"),
+        "promised at most": (30, "10 s"),
+    }
+
+
+@pytest.mark.parametrize(
+    ("other", "kind"),
+    [
+        (attempts("proxy", 25), "kept"),
+        (attempts("proxy", 44), "broken"),
+        (slow(attempts("proxy"), FAULT, 44), "inconclusive"),
+        (failed_early(attempts("proxy", 1)), "invalid"),
+        (attempts("proxy", 1)[200:], "unknown"),
+    ],
+)
+def test_the_worst_way_decides_and_is_named(report, other, kind):
+    incident = crash(attempts(SALES, 20), proxy=other)
+    verdict = incident.judge(30).verdict
+    assert (verdict.kind, verdict.reason.partition(":")[0]) == (kind, "by proxy")
+    told, ways = report(incident), [] if kind in ("invalid", "unknown") else ["by proxy", "sales"]
+    assert [one.who for one in told.rows] == [one.name for one in told.charts[0].outages] == ways
+
+
+def test_a_way_that_is_certainly_late_counts_beside_one_that_was_not_measured(report):
+    incident = crash(attempts(SALES, 44), proxy=failed_early(attempts("proxy", 50)))
+    judged = incident.judge(30)
+    assert (judged.verdict.kind, dict(judged.figures)["by proxy away"][:12]) == ("broken", "not measured")
+    assert [one.who for one in report(incident).rows] == ["sales"]
+
+
+@pytest.mark.parametrize("how", ["failed before", "too few", "found faulty afterwards"])
+def test_an_invalid_figure_stands_nowhere(report, how):
+    sales = attempts(SALES, 44)
+    incident = crash({"failed before": failed_early(sales), "too few": sales[200:]}.get(how, sales))
+    incident.judge(30)
+    incident.traffic.invalid = how == "found faulty afterwards"
+    told = report(incident)
+    assert (told.rows, told.charts[0].outages, told.charts[0].limit) == ([], [], None)
+    assert "43.8" not in f"{told.charts[0].title} {told.figures}"
+
+
+def test_a_green_result_tells_its_last_streak(report):
+    incident = crash(attempts(SALES, 20))
+    incident.judge(30)
+    (row,) = report(incident).rows
+    assert (row.in_a_row, row.held) == (700, pytest.approx(69.9))
+
+
+def test_an_error_is_a_failure_on_the_chart_although_its_write_may_be_stored(report):
+    incident = crash(attempts(SALES, 20, outcome="info", status=500))
+    incident.judge(30)
+    assert sum(one.outcome == FAIL for one in report(incident).charts[0].series[0].points) == 200
+
+
+@pytest.mark.parametrize("judged_first", [True, False])
+def test_lost_writes_count_into_the_outage_and_are_marked(report, judged_first):
+    incident = crash(attempts(SALES, 3))
+    if judged_first:
+        incident.judge(30)
+    lose(incident, 29.5, 30)
+    lose(incident, 33, 49)
+    if not judged_first:
+        assert "18.85 to 19.15 s" in incident.judge(30).verdict.reason
+    told = report(incident)
+    assert [(length_of(one), one.lost) for one in told.rows] == [("18.85 to 19.15 s", 160)]
+    assert "18.85 to 19.15 s" in told.charts[0].title
+    assert sum(one.outcome == LOST for one in told.charts[0].series[0].points) == 165
+
+
+def test_lost_writes_are_placed_in_time_with_one_answer():
+    incident = crash(attempts(SALES, 3))
+    assert lose(incident, 20, 20.5) == [
+        "lost writes were confirmed: 5 before the fault (-9.9 to -9.6 s), none during the fault, none after the fault",
+        "sales-000200 was answered by db-1 with status 200",
+    ]
+    some = [one for one in attempts(SALES) if one.seq in (310, 600)]
+    assert "1 during the fault (at +1.1 s), 1 after the fault (at +30." in lost_writes.placed(some, FAULT, 33)
+
+
+def test_the_answer_to_a_lost_write_is_short_and_has_no_secret():
+    told = lost_writes.answered("w", attempts(SALES)[0], "status 200: password=hunter" + "22 " + "x" * 900)
+    assert ("hunter" in told, len(told) < 250) == (False, True)
+
+
+def test_one_slow_answer_among_quick_ones_is_no_outage():
+    found = attempts(SALES)
+    found[400] = replace(found[400], end=found[400].start + 1.1)
+    seen = longest(gaps(found, FAULT))
+    assert (seen.lower, seen.upper) == (0, pytest.approx(0.25))
+
+
+def test_requests_that_all_hang_are_an_outage():
+    seen = longest(gaps(slow(attempts(SALES), 40, 3), FAULT))
+    assert (seen.lower, seen.upper) == pytest.approx((2.95, 3.1))
+
+
+def test_a_request_that_was_open_at_the_verdict_does_not_fail_when_writes_turn_out_lost(report):
+    sales = attempts(SALES, 5)
+    incident = crash([*sales[:-1], replace(sales[-1], outcome="open", end=inf)])
+    journal = incident.traffic.journal
+    journal.end_reason = ""
+    assert incident.judge(30).verdict.kept
+    journal._attempts[SALES, sales[-1].seq], journal.end_reason = sales[-1], "over"
+    lose(incident, FAULT + 5, FAULT + 7)
+    assert length_of(report(incident).rows[0]) == "6.85 to 7.15 s"
+
+
+@pytest.mark.parametrize(("proxied", "covered"), [((), True), ([SALES], True), (["proxy"], False)])
+def test_the_budget_of_a_store_does_not_cover_a_proxy(report, proxied, covered):
+    incident = crash(attempts(SALES, 3), proxy=attempts("proxy", 40))
+    incident.traffic.proxied = proxied
+    figures = dict(incident.judge(60).figures)
+    assert ("remark" in figures, report(incident).charts[0].bar is not None) == (covered, covered)
+    assert ("for the store alone" in figures["bar"]) == bool(proxied)
+
+
+def test_a_failure_says_each_thing_once():
+    sales = [replace(one, error=f"error {one.seq % 2}") if not one.ok else one for one in attempts(SALES, 44)]
+    with pytest.raises(Broken, match=r"Seen: +customers were told: error 0 . error 1\n") as broken:
+        demand_writes(crash(sales), "cache", 30)
+    assert str(broken.value).count("away for") == 1
+
+
+@pytest.mark.parametrize(("learned", "shown"), [({"192.0.2.7": "db-1"}, "db-1"), ({}, "")])
+def test_a_chart_names_the_new_primary_and_no_address(report, monkeypatch, learned, shown):
+    incident = crash([replace(one, answered_by="192.0.2.7") for one in attempts(SALES, 3)])
+    incident.leader = SimpleNamespace(name="db-0")
+    store = incident.traffic.members = SimpleNamespace(aliases={}, pods=list)
+    monkeypatch.setattr(Incident, "figures", lambda *_: store.aliases.update(learned) or ())
+    incident.judge(30)
+    assert report(incident).charts[0].leader_after == shown

@@ -1,0 +1,122 @@
+"""When the shop counts as whole again after a fault."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import Injection
+from holdfast.runner import lifecycle
+from holdfast.scenario import recovery
+from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.workloads import PartState, Workload, read_pod
+from holdfast.scenario.world import Things
+from support.tests.checks.test_views import POD
+from support.tests.fakes.shop_profile import SHOP
+
+# As a machine tells it.
+FAILED = "Liveness probe failed: HTTP probe failed: 503"
+SILENT = "Liveness probe failed: context deadline exceeded"
+KILLED = "Container django failed liveness probe, will be restarted"
+APPLICATION = PartState("application", "django", True, 3, 3, False, "r1", [POD] * 3, None)
+
+
+def problems(state: PartState, before: int = 3, **others: Sequence[str]) -> Sequence[str]:
+    """Of a system whose application is as `state`; `others` have these problems."""
+    system = MagicMock(profile=SHOP)
+    system.parts.state.return_value = state
+    beside = [MagicMock(problems=lambda _, found=found: list(found)) for found in others.values()]
+    system.components = [Workload(system, "application"), *beside]
+    seen = recovery.read_strength(system, Deadline(1), {"application": before})
+    return recovery.is_full().complaints(seen)
+
+
+def test_everything_complete_is_whole() -> None:
+    assert problems(APPLICATION, customers=[]) == []
+
+
+@pytest.mark.parametrize(
+    ("application", "why"),
+    [
+        (replace(APPLICATION, pods=[POD, POD, POD, replace(POD, name="d", leaving=True)]), "d is leaving still"),
+        (replace(APPLICATION, desired=5, pods=[POD] * 5), "django is set to 5 replicas, 3 before the fault"),
+    ],
+    ids=["an instance leaves", "it has grown"],
+)
+def test_a_shop_that_is_still_changing_is_not_whole(application: PartState, why: str) -> None:
+    assert problems(application) == [why]
+
+
+def test_a_part_may_become_smaller() -> None:
+    assert problems(APPLICATION, before=5) == []
+
+
+def test_every_component_is_asked_for_its_problems() -> None:
+    mute, apart = "the entrance does not serve: 503", "db-2 does not stream from db-0"
+    assert problems(APPLICATION, database=[apart], customers=[mute]) == [apart, mute]
+
+
+def test_an_unexplained_restart_says_how_the_container_ended() -> None:
+    killed = replace(POD, restarts=2, last_end="OOMKilled, exit code 137")
+    parts = MagicMock(pods=lambda word: [killed] if word == "background worker" else [])
+    system = MagicMock(profile=SHOP, parts=parts)
+    restarts = recovery.Restarts({POD.uid: ("background worker", POD.name, 1)})
+    assert restarts.unexpected(system) == [f"{POD.name} has restarted 1 times (OOMKilled, exit code 137)"]
+    restarts.explained.add(POD.name)
+    assert restarts.unexpected(system) == []
+
+
+@pytest.mark.parametrize(
+    ("events", "why"),
+    [
+        ([KILLED, FAILED], f"its liveness probe failed after the database was hit: {FAILED}"),
+        (
+            [KILLED, SILENT],
+            f"its liveness probe failed after the database was hit: {SILENT}",
+        ),
+        ([FAILED], "Error, exit code 137"),  # once: nobody restarts it for that
+        ([], "Error, exit code 137"),
+    ],
+)
+def test_an_instance_that_was_restarted_for_its_liveness_probe_is_told_as_that(events: list[str], why: str) -> None:
+    restarted = replace(POD, name="django-1", uid="u1", restarts=1, last_end="Error, exit code 137")
+    parts = MagicMock(pods=lambda word: [restarted] if word == "application" else [])
+    system = MagicMock(profile=SHOP, parts=parts)
+    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026-01-01T10:00:05Z"} for one in events]
+    before = {"u0": ("database", "db-0", 0), "u1": ("application", "django-1", 0)}
+    seen = recovery.Restarts(before, {"db-0"}, since="2026-01-01T10:00:00").unexpected(system)
+    assert seen == [f"django-1 has restarted 1 times ({why})"]
+    later = recovery.Restarts(before, {"db-0"}, since="2026-01-01T10:00:06").unexpected(system)
+    assert later == ["django-1 has restarted 1 times (Error, exit code 137)"], (
+        "what failed before the fault is no cause"
+    )
+
+
+@pytest.mark.parametrize("lasting", [[], [MagicMock()]], ids=["after the fault", "while it lasts"])
+def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], lasting: list[Injection]
+) -> None:
+    for name in ("faults_of_others", "known_causes", "logged_errors", "collect"):
+        monkeypatch.setattr(lifecycle, name, lambda *_: [])
+    restarted = replace(POD, name="django-1", uid="u1", restarts=1)
+    system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))
+    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026"} for one in (FAILED, KILLED)]
+    world = MagicMock(things=Things(), installation=system, contradiction="")
+    restarts = recovery.Restarts({"u0": ("database", "db-0", 0)}, {"db-0"})
+    world.things.put(Injector(world, MagicMock(), restarts, {}, {}, lasting))
+    lifecycle.finish(world, failed=True, abort=str)
+    why = f"django-1 has restarted 1 times (its liveness probe failed after the database was hit: {FAILED})"
+    assert capfd.readouterr().out.split() == ["Cause:", *why.split()]
+
+
+def test_restarts_of_a_sidecar_count_wherever_it_is_listed_and_those_of_a_preparation_do_not() -> None:
+    ended = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
+    early = [{"name": "migrate", "restartCount": 5}, {"name": "proxy", "restartCount": 2, "lastState": ended}]
+    spec = {"initContainers": [{"name": "migrate"}, {"name": "proxy", "restartPolicy": "Always"}]}
+    status = {"initContainerStatuses": early, "containerStatuses": [{"name": "web", "restartCount": 1}]}
+    seen = read_pod({"metadata": {"name": "web-1", "uid": "1"}, "spec": spec, "status": status})
+    assert (seen.restarts, seen.last_end) == (3, "OOMKilled, exit code 137")

@@ -1,0 +1,78 @@
+"""What must be refused: done, refused for another reason, or with a trace, it is named."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Broken, Unknown, mismatch
+from holdfast.checks.web.request_logs import CustomerRequests
+from holdfast.clients.http import Answer
+from holdfast.scenario.refusals import (
+    Attempt,
+    Reason,
+    Tried,
+    demand_unchanged,
+    is_explained,
+    is_refused_because,
+    mistakes_of,
+)
+
+TAKEN = Reason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
+
+
+def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", consequence: str = "") -> Attempt:
+    return Attempt("Taking a name", [Tried("a second name", Answer("POST", path, status, text), consequence)])
+
+
+@pytest.mark.parametrize(
+    ("seen", "words"),
+    [
+        (attempt(201), "a second name was accepted: POST /x"),
+        (attempt(201, consequence="two have one name"), "two have one name"),
+        (attempt(400), "a second name was answered 400, which is no refusal because the name is taken"),
+        (attempt(409, "{}"), "a second name was answered 409, which is no refusal"),
+        (attempt(409, path="/sale"), "was answered 409"),
+        (Attempt("Taking a name", []), "not attempted"),
+    ],
+)
+def test_what_is_not_refused_for_its_reason_is_named(seen: Attempt, words: str) -> None:
+    matcher = is_refused_because(TAKEN)
+    assert matcher.matches(attempt(409))
+    assert matcher.matches(attempt(400, path="/sale"))
+    assert words in mismatch(matcher, seen)
+
+
+def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
+    demand_unchanged(Attempt("Taking a name", [], list))
+    with pytest.raises(Broken, match="Taking a name has changed what is stored"):
+        demand_unchanged(Attempt("Taking a name", [], lambda: ["1 row is new"]))
+    with pytest.raises(Unknown, match="no step has noted"):
+        demand_unchanged(attempt(409))
+
+
+@pytest.mark.parametrize("table", [None, [], [{"mistake": "something else"}]])
+def test_a_table_of_mistakes_has_known_ones_only(table: Any) -> None:
+    with pytest.raises(Unknown, match="table of mistakes"):
+        mistakes_of(table, ["a quantity of zero"])
+
+
+@pytest.mark.parametrize(
+    ("sentence", "words"),
+    [
+        ("The price service did not answer in time.", ""),
+        ("Error 502", "without a clear sentence"),
+        ("The service at 10.0.0.7:8002 has failed.", "technical details (10.0.0.7:8002)"),
+        ("ClientError was raised by the price service.", "technical details (ClientError)"),
+        ("The call of get_price() has failed.", "technical details (get_price())"),
+    ],
+)
+def test_a_refusal_is_explained_without_technical_details(sentence: str, words: str) -> None:
+    told = {"error": {"code": "pricing_error", "message": sentence}, "requestId": "r1"}
+    asked = CustomerRequests([Answer("POST", "/x", 502, json.dumps(told), sent_id="r1")])
+    assert words in mismatch(is_explained(), asked)
+    assert is_explained().matches(asked) == (not words)
+    nameless = CustomerRequests([Answer("POST", "/x", 502, json.dumps(told), sent_id="r2")])
+    assert "without its number" in mismatch(is_explained(), nameless)

@@ -1,0 +1,364 @@
+"""Promises of databases and caches hold for any of them, whatever they run on and however they are set."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from itertools import cycle
+from pathlib import Path
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.matchers import Final
+from holdfast.base.paths import project_dir
+from holdfast.base.waiting import Broken, Deadline, eventually, mismatch
+from holdfast.checks import volumes
+from holdfast.clients.sql import QuestionFailed
+from holdfast.faults.processes import Place, ProcessesFrozen
+from holdfast.faults.proof import FaultFailed
+from holdfast.faults.sizes import ScaledDown
+from holdfast.findings import rules
+from holdfast.findings.finding import as_findings
+from holdfast.kube.execution import ExecResult
+from holdfast.observer.run import ObserverError
+from holdfast.profiles import load_profile
+from holdfast.profiles.subject import about
+from holdfast.runner.needs import Needs
+from holdfast.runner.tags import find
+from holdfast.scenario.installation import Clients, Installation
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.world import World
+from holdfast.stores import failures, leaders, split_brain
+from holdfast.stores.postgres import backup, replication_at_rest
+from holdfast.stores.postgres.kind import PostgresStore
+from holdfast.stores.postgres.settings import failover_settings
+from holdfast.stores.redis import memory
+from holdfast.stores.redis.faults import ClientsPaused
+from holdfast.stores.redis.kind import RedisStore
+from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.sentinels import Sentinels
+from holdfast.stores.redis.view import agrees_on_one_master
+from holdfast.verdicts.attempts import Attempt
+from support.tests.checks.test_views import CACHE, POD, watched
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import FakeCluster, shop
+from support.tests.profiles.test_settings import ORDERS, written
+from support.tests.stores.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
+
+SECOND = "  bills: {statefulset: bills, account: {secret: a/b}}\n"
+
+
+def test_a_general_feature_knows_one_database_by_the_name_that_all_such_features_use(tmp_path: Path) -> None:
+    profile = load_profile(written(tmp_path, ORDERS + SECOND))
+    assert list(about(profile, "orders").entries) == ["database"]
+    assert about(profile, "orders").entry("database").name == "orders-db"
+    assert about(profile, "") is profile
+
+
+@pytest.mark.parametrize("name", ["shop-database", "shop-cache"])
+def test_the_shop_s_own_stores_are_described_without_a_word_about_the_shop(name: str) -> None:
+    profile = load_profile(str(project_dir() / "support/holdfast_examples/jewelry_shop/profiles" / f"{name}.yaml"))
+    (entry,) = [*profile.postgres, *profile.redis]
+    assert about(profile, entry).lacking("postgres.patroni" if profile.postgres else "redis.sentinel") == ""
+    assert (profile.own, profile.allow.data_loss) == ({}, "")
+
+
+def test_what_an_entry_lacks_is_not_hidden_by_another_one(tmp_path: Path) -> None:
+    profile, needed = load_profile(written(tmp_path, ORDERS + SECOND)), find("needs.postgres.patroni")
+    assert needed
+    lacking = {name: Needs(fake(), fake(), about(profile, name)).lacking([needed]) for name in ("orders", "bills")}
+    assert lacking == {"orders": "", "bills": "the profile names no patroni"}
+
+
+# ---------------------------------------------------------------- who leads, wherever that is written down
+
+
+def _moved(cluster: Orders, kind: str) -> None:
+    """Patroni's records lie on objects of this kind, and the Service finds its leader by a label."""
+    for which in ("", "-config", "-sync"):
+        body = cluster.objects.pop(("endpoints", SPACE, f"orders-db{which}"))
+        name, notes = f"orders-db{which or '-leader'}", body["metadata"]["annotations"]
+        cluster.put(kind, {"metadata": {"name": name, "annotations": notes}}, SPACE)
+    cluster.put(
+        "endpoints", {"metadata": {"name": "orders-db"}, "subsets": [{"addresses": [{"ip": "10.0.0.0"}]}]}, SPACE
+    )
+
+
+@pytest.mark.parametrize("kind", ["configmaps", "keys of etcd"])
+def test_the_leader_is_known_wherever_patroni_keeps_its_records(world: World, kind: str) -> None:  # noqa: F811
+    _moved(world.installation.cluster, kind)  # type: ignore[arg-type]
+    database = world.the(PostgresStore)
+    assert database.leader_record() == (NAMES[0], "10.0.0.0")
+    assert database.unsettled(Deadline(1)) == []
+
+
+def test_an_address_for_writes_that_leads_to_a_copy_is_named(world: World) -> None:  # noqa: F811
+    addresses = [{"ip": f"10.0.0.{number}"} for number in range(3)]
+    world.installation.cluster.records("", {"leader": NAMES[0]}, [{"addresses": addresses}])  # type: ignore[attr-defined]
+    (told,) = world.the(PostgresStore).leadership(Deadline(1)).disputes
+    assert told == "the address for writes leads to a replica, too: orders-db-1, orders-db-2"
+
+
+# ---------------------------------------------------------------- nothing is stopped whose loss costs data
+
+
+def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leader(world: World) -> None:  # noqa: F811
+    system = world.installation
+    system.cluster.records("-config", {"config": json.dumps({"ttl": 30})})  # type: ignore[attr-defined]
+    system.observer.ask_sql = _asynchronous(system.observer.ask_sql)  # type: ignore[method-assign]
+    database = world.the(PostgresStore)
+    assert database.problems(Deadline(1)) == []
+    with pytest.raises(
+        Refusal, match=r"(?s)lost with the leader of the orders: replicas are asynchronous.*data_loss"
+    ) as told:
+        leaders.refuse_loss(world, database)
+    assert told.value.exit_code == ExitCode.UNSAFE_TARGET
+    allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
+    system.profile = system.profile.model_copy(update={"allow": allowed})
+    leaders.refuse_loss(world, database)
+
+
+def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> None:  # noqa: F811
+    store = MagicMock()
+    told = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
+    store.findings.side_effect = [as_findings(one, rules.UNSAFE_SETTING) for one in told]
+    leaders.refuse_loss(world, store)
+    with pytest.raises(Refusal, match="fsync is off"):
+        leaders.refuse_loss(world, store)
+    assert store.findings.call_count == 3
+
+
+def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
+    world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
+    with pytest.raises(AssertionError, match=r"(?s)nothing was stopped.*the failover is paused"):
+        failures.lose_leader(world, "database", "killed")
+
+
+def _asynchronous(ask: Any) -> Any:
+    def answer(*question: Any, **words: Any) -> Any:
+        told = ask(*question, **words)
+        rows = [["async" if value == "sync" else value for value in row] for row in told.rows]
+        return fake(columns=told.columns, rows=rows, error="", sqlstate="")
+
+    return answer
+
+
+# ---------------------------------------------------------------- who answered, by address
+
+
+def test_an_instance_is_called_by_its_name_also_after_it_has_another_address() -> None:
+    pods = [POD]
+    traffic = Traffic(fake(), "l", "direct", members=fake(pods=lambda: pods, aliases={"announced": "db-0"}))
+
+    def names(*addresses: str) -> list[str]:
+        attempts = [Attempt("direct", seq, 0, 0, 0, "ok", answered_by=one) for seq, one in enumerate(addresses)]
+        return [one.answered_by for one in traffic.named(attempts)]
+
+    assert names("10.0.0.1", "announced") == ["db-0", "db-0"]
+    pods[:] = [replace(POD, ip="10.0.0.9")]
+    assert names("10.0.0.1", "10.0.0.9", "10.0.0.7", "") == ["db-0", "db-0", "10.0.0.7", ""]
+
+
+# ---------------------------------------------------------------- disks and backups
+
+
+@pytest.mark.parametrize(
+    ("volume", "told"),
+    [
+        ({"persistentVolumeClaim": {"claimName": "data-{pod}"}}, ""),
+        ({"persistentVolumeClaim": {"claimName": "old-{pod}"}}, "claim old-orders-db-1 is being removed"),
+        ({"emptyDir": {}}, "database data is not on a persistent volume: orders-db-0, orders-db-1, orders-db-2"),
+        ({"persistentVolumeClaim": {"claimName": "data"}}, "claim data is used by several members"),
+    ],
+)
+def test_a_database_needs_a_disk_for_each_member_also_where_none_was_agreed(
+    world: World,  # noqa: F811
+    volume: dict[str, Any],
+    told: str,
+) -> None:
+    system = world.installation
+    for name in NAMES:
+        mounts = [{"name": "data", "mountPath": "/data"}]
+        body = system.cluster.objects["pods", SPACE, name]  # type: ignore[attr-defined]
+        own = json.loads(json.dumps(volume).replace("{pod}", name))
+        body["spec"] |= {
+            "containers": [{"name": "postgres", "volumeMounts": mounts}],
+            "volumes": [{"name": "data"} | own],
+        }
+    going = {"metadata": {"name": "old-orders-db-1", "deletionTimestamp": "2026-01-01T00:00:00Z"}}
+    system.cluster.put("persistentvolumeclaims", going, SPACE)  # type: ignore[attr-defined]
+    answer = fake(columns=["data_directory"], rows=[["/data/pg"]], error="", sqlstate="")
+    system.observer.ask_sql = lambda *_, **__: answer  # type: ignore[method-assign]
+    assert "; ".join(volumes.hold_the_data().complaints(volumes.read_claims(system))) == told
+
+
+@pytest.mark.parametrize(
+    ("hours", "told"),
+    [(20, ""), (26, "the latest backup is 26 hours old"), (0, "has never succeeded"), (-1, "nightly is missing")],
+)
+def test_a_backup_that_is_not_as_fresh_as_agreed_is_named(hours: int, told: str) -> None:
+    cluster = FakeCluster()
+    last = (datetime.now(UTC) - timedelta(hours=hours)).isoformat()
+    status = {"lastSuccessfulTime": last} if hours else {}
+    if hours >= 0:
+        cluster.put("cronjobs", {"metadata": {"name": "nightly"}, "status": status}, SPACE)
+    agreed = fake(backup=fake(cronjob="nightly", at_most_hours=25))
+    system: Any = fake(cluster=cluster, namespace=SPACE, database=fake(entry=agreed, name="database"))
+    found = "; ".join(backup.read_latest(system).differences())
+    assert told in found
+    assert bool(told) == bool(found)
+
+
+# ---------------------------------------------------------------- caches
+
+
+def test_a_master_that_is_known_by_its_address_is_as_good_as_one_with_a_name() -> None:
+    whole = agrees_on_one_master(2, 3)
+    by_address = replace(watched(master="10.0.1.0", followers=3), promised_quorum=0)
+    assert whole.matches(by_address), mismatch(whole, by_address)
+    assert "so many cannot be reached" in mismatch(whole, watched(quorum=5, quorum_ok=False))
+    assert CACHE.master
+
+
+def _cache(cluster: FakeCluster, answer: Any = None) -> RedisStore:
+    entry = RedisSection.model_validate({"statefulset": "db", "container": "redis"})
+    profile = fake(entry=lambda _: entry, allow=fake(node_agent=""))
+    system: Any = fake(cluster=cluster, namespace="shop", secret=str, profile=profile)
+    made = RedisStore(system, "cache")
+    made.pods = lambda: [POD]  # type: ignore[method-assign]
+    made.ask = answer  # type: ignore[method-assign]
+    return made
+
+
+def test_a_server_that_nothing_in_its_container_can_stop_lets_everybody_wait() -> None:
+    cluster, told = shop(), list[Sequence[str]]()
+
+    def answer(_: Any, words: Sequence[str], **__: Any) -> list[Any]:
+        told.append(words)
+        if words == ["PING"] and len(told) < 3:  # as long as the others wait
+            raise ObserverError("time is over")
+        return ["OK"]
+
+    assert isinstance(_cache(cluster).frozen([POD], 20), ProcessesFrozen)
+    cluster.answer = lambda pod, command: ExecResult("", "process 1 is never a target", 64)
+    fault = _cache(cluster, answer).frozen([POD], 20)
+    assert isinstance(fault, ClientsPaused)
+    fault.inject(cluster.as_cluster())
+    assert told == [["CLIENT", "PAUSE", "20000", "ALL"]]
+    assert fault.verify_injected(cluster.as_cluster(), 1) == "1 server is paused"
+    assert fault.verify_reverted(cluster.as_cluster(), 1) == "every server answers again"
+    with pytest.raises(FaultFailed, match="still answers"):
+        fault.verify_injected(cluster.as_cluster(), 1)
+    assert fault.places == [Place("shop", "db-0", "redis")]
+
+
+ROOMY = memory.Memory("redis-0", 0, "allkeys-lru", 32_000_000, 2_000_000)
+
+
+@pytest.mark.parametrize(
+    ("change", "told"),
+    [
+        ({}, ""),
+        ({"most": 0}, ""),
+        ({"evicted": 3}, "keys are evicted: redis-0: 3 keys evicted, 2.0 MB of 32.0 MB, allkeys-lru"),
+        ({"most": 2_100_000}, "keys are evicted soon"),
+        ({"most": 2_100_000, "policy": "noeviction"}, ""),
+        ({"refused": "OOM command not allowed"}, "there is no room for anything new: OOM command not allowed"),
+    ],
+)
+def test_a_cache_without_room_is_named(change: dict[str, Any], told: str) -> None:
+    seen = [replace(ROOMY, **change)]
+    found = "; ".join(memory.throws_nothing_away().complaints(seen))
+    assert told in found
+    assert bool(told) == bool(found)
+
+
+# ---------------------------------------------------------------- who is hit
+
+
+@pytest.mark.parametrize(
+    ("synchronous", "role", "lost", "left"),
+    [
+        (NAMES[2], "synchronous", NAMES[2], NAMES[1]),
+        (NAMES[2], "other", NAMES[1], NAMES[2]),
+        ("", "synchronous", NAMES[1], NAMES[2]),  # nobody waits for a copy: any will do
+    ],
+)
+def test_the_copy_that_writes_wait_for_is_the_first(
+    synchronous: str, role: str, lost: str, left: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pods = [replace(POD, name=name) for name in NAMES[1:]]
+    incident = MagicMock()
+    incident.store.synchronous.return_value, incident.store.followers.return_value = [synchronous], pods
+    monkeypatch.setattr(failures, "begin", lambda *_: incident)
+    failures.freeze_follower(MagicMock(), "database", role, 40)
+    (frozen,), _ = incident.store.frozen.call_args.args
+    assert (frozen.name, incident.remaining.name) == (lost, left)
+
+
+def test_a_failover_that_is_paused_is_blamed_whatever_its_lease() -> None:
+    settings = failover_settings({"ttl": 20, "loop_wait": 2, "pause": True}, Clients())
+    assert settings.blame(30) == ["no member may take over: the failover is paused"]
+
+
+def test_one_of_several_instances_is_stopped_unless_its_data_would_go_with_it() -> None:
+    cluster = FakeCluster()
+    body: dict[str, Any] = {"metadata": {"name": "sentinel"}, "spec": {"replicas": 3}}
+    cluster.put("statefulsets", body, SPACE)
+    fault = ScaledDown(SPACE, "statefulsets", "sentinel", ["sentinel-2"], 60, left=2)
+    assert fault.precheck(cluster.as_cluster()) == "3 replicas"
+    fault.inject(cluster.as_cluster())
+    assert fault.verify_injected(cluster.as_cluster(), 1) == "sentinel has 2 replicas"
+    fault.revert(cluster.as_cluster())
+    assert fault.verify_reverted(cluster.as_cluster(), 1) == "sentinel is to have 3 replicas again"
+    body["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": "Delete"}
+    cluster.put("statefulsets", body, SPACE)
+    with pytest.raises(Refusal, match="would lose the data of every pod that is stopped"):
+        fault.precheck(cluster.as_cluster())
+
+
+def test_without_a_system_of_its_own_a_platform_has_no_promise_that_always_holds() -> None:
+    assert Installation.always == ""
+
+
+def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
+    asked: list[Any] = []
+    observer = fake(ask_redis=lambda *words, **_: asked.append(words))
+    entry = SentinelSection.model_validate({"statefulset": "watchers", "port": 26380, "password": "cache/watch"})
+    system: Any = fake(observer=observer, secret={"cache/watch": "watch"}.get, profile=fake(entry=lambda _: entry))
+    RedisStore.ask_sentinel(fake(sentinels=Sentinels(system, "cache watcher")), fake(ip="10.0.0.1"), ["PING"])
+    assert asked == [("10.0.0.1", 26380, "watch", (["PING"],))]
+
+
+def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
+    sights = cycle([leaders.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])])
+    scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
+    with pytest.raises(Broken, match="It is not certain who leads"):
+        leaders.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
+
+
+def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:
+    def ask(host: str, *_: object) -> None:
+        raise QuestionFailed(host, 'relation "holdfast.ledger" does not exist', "42P01")
+
+    database = fake(table="holdfast.ledger", entry=fake(least=2), followers=lambda: [POD])
+    system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))
+    found = replication_at_rest.behind(system, "ledger", fake(probe="direct", seq=1))
+    assert found == [f"{POD.name} is 60 s behind, as it is set"]
+
+
+@pytest.mark.parametrize(("members", "complaints"), [(["db-1", "db-1"], 0), (["db-1", "db-2"], 1)])
+def test_a_leader_may_come_back_on_its_timeline_but_nobody_beside_it(members: list[str], complaints: int) -> None:
+    confirmed = [fake(answered_by=name, timeline="02") for name in members]
+    assert len(split_brain.turns(fake(taken_over=list, confirmed_after=lambda: confirmed))) == complaints
+
+
+def test_a_sentinel_that_waits_for_lost_followers_is_named() -> None:
+    stuck = watched(followers=5, reconfiguring=True)
+    assert "has not ended its failover, and knows 5 replicas of 2" in mismatch(agrees_on_one_master(2, 3), stuck)

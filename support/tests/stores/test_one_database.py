@@ -1,0 +1,149 @@
+"""A profile that names nothing but a PostgreSQL goes through: its component, its problems, a fault, its recovery."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clients.sql import Row
+from holdfast.faults.base import FaultRunner
+from holdfast.faults.guards import Guards
+from holdfast.profiles import load_profile
+from holdfast.profiles.live import completed
+from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.world import World
+from holdfast.stores.postgres.kind import PostgresStore
+from holdfast.stores.redis.kind import RedisStore
+from support.tests.controls.control import fake
+from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
+from support.tests.profiles.test_settings import ORDERS, written
+
+SPACE, NAMES = "databases", [f"orders-db-{number}" for number in range(3)]
+
+
+class Orders(FakeCluster):
+    """Three members, the first of which leads; one that is deleted is replaced at once."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.put("namespaces", {"metadata": {"name": "kube-system"}})
+        self.put("namespaces", {"metadata": {"name": SPACE, "labels": {"holdfast.dev/faults": "allowed"}}})
+        self.put("nodes", machine("one", control_plane=True))
+        spec = {"replicas": 3, "selector": {"matchLabels": {"app": "orders"}}}
+        template = {"template": {"spec": {"containers": [{"name": "postgres"}]}}}
+        stateful = {"metadata": {"name": "orders-db"}, "spec": spec | template, "status": {"readyReplicas": 3}}
+        self.put("statefulsets", stateful, SPACE)
+        for number, name in enumerate(NAMES):
+            pod = ready_pod(name)
+            pod["metadata"]["ownerReferences"][0]["name"] = "orders-db"
+            pod["metadata"]["labels"] = {"app": "orders", "role": "replica" if number else "primary"}
+            pod["status"]["podIP"], pod["spec"] = f"10.0.0.{number}", {"nodeName": "one", "containers": []}
+            self.put("pods", pod, SPACE)
+        self.put("secrets", {"metadata": {"name": "orders-db-credentials"}, "data": {"password": "aGlkZGVu"}}, SPACE)
+        self.records("", {"leader": NAMES[0]}, [{"addresses": [{"ip": "10.0.0.0"}]}])
+        self.records("-config", {"config": json.dumps({"ttl": 30, "synchronous_mode": True})})
+        self.records("-sync", {"sync_standby": NAMES[1]})
+
+    def records(self, which: str, annotations: dict[str, str], subsets: Any = ()) -> None:
+        """What Patroni keeps in the cluster."""
+        body = {"metadata": {"name": f"orders-db{which}", "annotations": annotations}, "subsets": list(subsets)}
+        self.put("endpoints", body, SPACE)
+
+    def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
+        body = self.get(kind, name, namespace)
+        super().delete(kind, name, namespace, grace=grace)
+        if kind == "pods":
+            del body["metadata"]["uid"]
+            self.put(kind, body, namespace)
+
+
+class Members:
+    """Answers as Patroni and PostgreSQL do; who is `apart` does not stream."""
+
+    apart = ""
+
+    def ask_http(self, url: str, **_: Any) -> Any:
+        """Every member's view of the others."""
+        members = [{"name": name, "role": "replica" if at else "leader"} for at, name in enumerate(NAMES)]
+        return fake(status=200, text=json.dumps({"members": members}), headers={}, duration=0.0, error="")
+
+    def ask_sql(self, host: str, *question: Any, **_: Any) -> Any:
+        """One member's view of itself, or the leader's of its followers."""
+        rows: list[Row] = []
+        if "AS follows" in question[4]:
+            rows = [{"follows": host != "10.0.0.0", "receiver": "streaming", "timeline": 1}]
+        elif "pg_stat_replication" in question[4]:
+            states = {NAMES[1]: "sync", NAMES[2]: "async"}
+            rows = [
+                {"name": name, "state": "streaming", "sync_state": state, "lag": 0}
+                for name, state in states.items()
+                if name != self.apart
+            ]
+        columns = list(rows[0]) if rows else []
+        return fake(columns=columns, rows=[list(row.values()) for row in rows], error="", sqlstate="")
+
+
+@pytest.fixture
+def world(tmp_path: Path) -> World:
+    """A scenario over that database."""
+    return over(Orders(), Members(), written(tmp_path, ORDERS))
+
+
+def over(cluster: FakeCluster, members: Any, profile: str) -> World:
+    """A scenario over a database."""
+    runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
+    suite: Any = fake(
+        profile=completed(load_profile(profile), cluster.as_cluster()),
+        cluster=cluster,
+        run="run",
+        limits=Limits(at_rest=0.3),
+        observer=lambda: members,
+        faults=lambda: fake(runner=runner),
+        check_lease=lambda: None,
+    )
+    made = World(suite, "orders")
+    made.installation = Installation(made)
+    return made
+
+
+def test_its_leader_is_lost_and_everything_must_be_whole_again(world: World) -> None:
+    database, ready = world.the(PostgresStore, "orders"), injector(world)
+    before = database.leading_pod()
+    ready.once(database.lost(before), [before])
+    ready.calm = 0.0
+    assert database.leading_pod().uid != before.uid
+    ready.demand_full_strength(1)
+    assert world.invariants == {}, "the promise of a shop"
+
+
+def test_a_follower_that_does_not_stream_forbids_a_fault_and_is_named(world: World) -> None:
+    world.installation.observer.apart = NAMES[2]  # type: ignore[attr-defined]
+    wrong = "orders-db-2 does not stream from orders-db-0"
+    assert [text for one in world.components for text in one.problems(Deadline(1))] == [wrong]
+    with pytest.raises(Refusal, match=f'"orders" is not at rest.*{wrong}'):
+        injector(world)
+
+
+def test_a_component_that_is_not_there_is_told_with_those_that_are(world: World) -> None:
+    assert world.the(PostgresStore) is world.installation.database
+    with pytest.raises(Unknown, match='the profile has no PostgresStore "oven"; it has orders'):
+        world.the(PostgresStore, "oven")
+    with pytest.raises(Unknown, match="the profile names no Redis"):
+        world.the(RedisStore)
+
+
+def test_of_several_one_must_be_named(world: World) -> None:
+    database = world.the(PostgresStore)
+    bills = PostgresStore(world.installation, "orders")
+    bills.name = "bills"
+    world.installation.components = [database, bills]
+    with pytest.raises(Unknown, match="several PostgresStore, and none was asked for by name; it has orders, bills"):
+        world.the(PostgresStore)
+    assert world.the(PostgresStore, "bills") is bills

@@ -1,0 +1,190 @@
+"""Properties of downtime bounds, ledger and verdicts, against services whose truth is known."""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+from dataclasses import dataclass, field
+from math import inf
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from holdfast.report.verdict import RED, Result, judge
+from holdfast.verdicts import verdict as verdicts
+from holdfast.verdicts.attempts import Attempt, Lateness, Outcome
+from holdfast.verdicts.downtime import Moment, back_since, downtime, longest_gap
+from holdfast.verdicts.gaps import gaps, longest
+from holdfast.verdicts.ledger import StoredRow, compare
+
+seeded = settings(derandomize=True, database=None, deadline=None, max_examples=120)
+FAULT, ROUNDING = 3.0, 1e-9
+GOOD = verdicts.Evidence(1000, 1000, Lateness(), 0.1)
+
+
+@dataclass(frozen=True)
+class Service:
+    """Away once, from `down` until `up`, and asked at a steady pace."""
+
+    down: float
+    up: float
+    slot: float
+    slowest: float
+    attempts: list[Attempt] = field(repr=False)
+
+    @property
+    def away(self) -> float:
+        """The truth."""
+        return self.up - self.down
+
+
+@st.composite
+def services(draw: st.DrawFn) -> Service:
+    """Each attempt meets the service at some moment between its start and its end."""
+    down = FAULT + draw(st.floats(0, 3))
+    up, slot = down + draw(st.floats(0, 12)), draw(st.sampled_from([0.1, 0.25, 1.0]))
+    slowest, chance = draw(st.sampled_from([0.001, 0.05, 0.5, 2.0])), random.Random(draw(st.integers(0, 999)))
+    attempts = []
+    for seq in range(int((up + 12) / slot)):
+        start = seq * slot
+        end = start + chance.uniform(0, slowest)
+        failed: Outcome = chance.choice(["fail", "info"])
+        served: Outcome = chance.choice(["ok", "uncopied"])
+        outcome: Outcome = failed if down <= chance.uniform(start, end) < up else served
+        attempts.append(Attempt("p", seq, start, start, end, outcome))
+    return Service(down, up, slot, slowest, attempts)
+
+
+@seeded
+@given(services())
+def test_the_true_downtime_lies_between_bounds_as_close_as_the_pace_allows(service: Service) -> None:
+    seen = downtime(service.attempts, FAULT)
+    assert seen.recovered
+    assert seen.lower - ROUNDING <= service.away <= seen.upper + ROUNDING
+    assert seen.upper - seen.lower <= 4 * (service.slot + service.slowest) + ROUNDING
+
+
+@seeded
+@given(services(), st.floats(0, 15))
+def test_no_verdict_contradicts_the_truth_however_early_the_observation_ends(service: Service, after: float) -> None:
+    for limit in (service.away - 0.01, service.away + 0.01):
+        seen = downtime(service.attempts, FAULT, until=service.down + service.slowest + service.slot + after)
+        kind = verdicts.judge(seen, limit, GOOD).kind
+        assert kind != ("kept" if service.away > limit else "broken")
+
+
+@seeded
+@given(services(), st.randoms(use_true_random=False), st.sampled_from([-64.0, 1024.0]))
+def test_neither_the_order_of_attempts_nor_the_clock_changes_the_bounds(
+    service: Service, chance: random.Random, shift: float
+) -> None:
+    moved = [one.moved(shift) for one in service.attempts]
+    random.Random(chance.random()).shuffle(moved)
+    seen, other = downtime(service.attempts, FAULT), downtime(moved, FAULT + shift)
+    assert abs(seen.lower - other.lower) + abs(seen.upper - other.upper) < 1e-6
+
+
+@seeded
+@given(services(), st.floats(0, 1), st.floats(0, 1))
+def test_the_time_from_a_later_moment_lies_between_its_bounds(service: Service, part: float, blur: float) -> None:
+    moment = service.down + part * service.away
+    seen = back_since(service.attempts, Moment(max(FAULT, moment - blur), moment + blur), FAULT)
+    assert seen.lower - ROUNDING <= service.up - moment
+    if any(one.last_failed >= service.down for one in seen.outages):  # only a failure that began in it bounds its end
+        assert service.up - moment <= seen.upper + ROUNDING
+
+
+def test_requests_that_hang_and_then_succeed_count_from_a_later_moment() -> None:
+    starts = [seq / 10 for seq in range(250)]
+    attempts = [Attempt("p", seq, at, at, 14.0 if 3 <= at < 14 else at + 0.01, "ok") for seq, at in enumerate(starts)]
+    assert 9.0 <= back_since(attempts, Moment(5.0, 5.1), FAULT).upper <= 9.2
+
+
+@seeded
+@given(services())
+def test_the_longest_gap_is_the_downtime_but_for_pace_and_slowness(service: Service) -> None:
+    gap = longest_gap(service.attempts, FAULT, service.up + 5).seconds
+    assert service.away - service.slowest - ROUNDING <= gap <= service.away + 2 * (service.slot + service.slowest)
+
+
+@seeded
+@given(services())
+def test_the_first_page_never_tells_a_longer_outage_than_there_was_nor_a_shorter(service: Service) -> None:
+    seen = longest(gaps(service.attempts, FAULT))
+    assert seen.lower - ROUNDING <= service.away + service.slowest  # a customer also waits for the answer itself
+    assert service.away <= seen.upper + ROUNDING < inf
+
+
+@dataclass(frozen=True)
+class Write:
+    """What a client was told of a write, and what became of it."""
+
+    outcome: Outcome | None  # None: nobody asked for it
+    copies: int
+    spoilt: str  # what differs in the store
+
+
+writes = st.dictionaries(
+    st.tuples(st.sampled_from("ab"), st.integers(0, 20)),
+    st.builds(
+        Write,
+        st.sampled_from(["ok", "ok", "ok", "fail", "info", "uncopied", "open", None]),
+        st.sampled_from([1, 1, 1, 0, 2]),
+        st.sampled_from(["", "", "", "checksum", "fact"]),
+    ),
+    max_size=12,
+)
+
+
+@seeded
+@given(writes, st.integers(0, 20), st.randoms(use_true_random=False))
+def test_the_ledger_names_exactly_the_writes_that_are_wrong(
+    truth: dict[tuple[str, int], Write], fault: int, chance: random.Random
+) -> None:
+    attempts = [
+        Attempt(client, seq, seq, seq, seq + 0.5, one.outcome, checksum=f"{client}{seq}", facts={"total": "5"})
+        for (client, seq), one in truth.items()
+        if one.outcome
+    ]
+    rows = [
+        StoredRow(client, seq, f"{client}{seq}" + "x" * (one.spoilt == "checksum"), {"total": total})
+        for (client, seq), one in truth.items()
+        for total in ["6" if one.spoilt == "fact" else "5"] * one.copies
+    ]
+    chance.shuffle(rows)
+    seen, names = compare(attempts, rows, "here", fault), {key: f"{key[0]}-{key[1]:06d}" for key in sorted(truth)}
+    told = [(name, truth[key]) for key, name in names.items()]
+    stored = [(name, one) for name, one in told if one.copies]
+    assert seen.lost == [name for name, one in told if one.outcome == "ok" and not one.copies]
+    assert seen.phantom == [name for name, one in stored if one.outcome in ("fail", None)]
+    assert seen.duplicates == [name for name, one in stored if one.copies > 1]
+    assert seen.altered == [
+        name
+        for name, one in stored
+        if one.outcome and (one.spoilt == "checksum" or (one.spoilt and one.outcome == "ok"))
+    ]
+    counts = Counter(one.outcome for one in attempts)
+    assert (seen.confirmed, seen.stored) == (counts["ok"], len(stored))
+    assert seen.confirmed_before == sum(one.outcome == "ok" and one.seq < fault for one in attempts)
+    assert seen.unknown_stored + seen.unknown_absent == len(attempts) - counts["ok"] - counts["fail"]
+    wrong, enough = seen.lost + seen.phantom + seen.duplicates + seen.altered, 0 < seen.confirmed_before < counts["ok"]
+    assert seen.judge(1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
+
+
+results = st.builds(
+    Result,
+    st.just("a"),
+    st.sampled_from(["passed", "passed", "skipped", *RED]),
+    st.lists(st.sampled_from(["A-1", "A-2", "B-1"]), max_size=2, unique=True),
+    folder=st.sampled_from(["a", "b"]),
+    subject=st.sampled_from(["", "one", "two"]),
+)
+
+
+@seeded
+@given(st.lists(results, max_size=6))
+def test_no_red_result_is_ever_part_of_a_green_run(told: list[Result]) -> None:
+    verdict = judge({"A-1": "a", "A-2": "a", "B-1": "b"}, {"A-1": 1, "A-2": 2}, told)
+    statuses = Counter(one.status for one in told)
+    assert sum(one.status in RED for one in (*verdict.checks, *verdict.around)) == sum(statuses[one] for one in RED)
+    assert not verdict.green or (statuses["passed"] and statuses.keys().isdisjoint(RED))

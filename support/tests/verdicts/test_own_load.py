@@ -1,0 +1,208 @@
+"""The observer spares a target that strains, and failures that come and go with its rate break no promise."""
+
+import itertools
+import random
+
+import pytest
+
+from holdfast.base.waiting import Unknown
+from holdfast.checks import served
+from holdfast.checks.served_statistics import statistics_of, with_gaps
+from holdfast.observer.agent.result import Result
+from holdfast.scenario.response_times import lowered_rate
+from holdfast.scenario.traffic import Traffic
+from holdfast.verdicts.attempts import Attempt, unwatched
+from holdfast.verdicts.downtime import Moment
+from holdfast.verdicts.own_load import own_failures
+from holdfast.verdicts.verdict import measure
+from support.tests.controls import customers
+from support.tests.observer.simulated import (
+    FAULT,
+    OK,
+    PAGE,
+    REFUSED,
+    Probed,
+    Queue,
+    Shedding,
+    from_the_fault,
+    simulate,
+)
+from support.tests.observer.test_settling import Run
+
+
+def verdict(journal, limit, since=None):
+    return measure(journal, PAGE, FAULT, since=since).judge(limit, 50)
+
+
+def rate(journal, start, end):
+    return sum(start <= one.start < end for one in journal.attempts()) / (end - start)
+
+
+def statistics(journal, needed=100):
+    run = Run([])
+    run.journal = journal
+    traffic = Traffic(run, "", PAGE, journal)
+    return with_gaps(statistics_of(traffic, journal.attempts(), FAULT, needed, ()), traffic, FAULT)
+
+
+def down(*spans, result=(0.002, REFUSED)):
+    return lambda now: result if any(start <= now < end for start, end in spans) else (0.005, OK)
+
+
+def test_a_healthy_target_is_never_spared():
+    journal = simulate(down(), 30)
+    assert not journal.slow_phases
+    assert rate(journal, 0, 30) == pytest.approx(50, abs=0.1)
+
+
+@pytest.mark.parametrize(("capacity", "planned", "most"), [(30, 50, 0), (12, 50, 0), (100, 50, 300), (6, 10, 0)])
+def test_a_target_that_a_fault_has_weakened_fails_no_request(capacity, planned, most):
+    journal = simulate(Queue(from_the_fault(capacity)), 60, planned, most)
+    assert all(one.ok for one in journal.attempts())
+    assert rate(journal, 40, 60) <= capacity
+
+
+def test_a_starved_target_is_spared_before_any_fault():
+    journal = simulate(queue := Queue(lambda _: 35), 9.9)
+    assert not journal.braked
+    assert queue.longest < 1.5  # and growing by 0.4 s a second without it
+
+
+def test_the_rate_returns_when_the_strain_has_ceased():
+    journal = simulate(Queue(from_the_fault(15, until=35)), 90)
+    assert rate(journal, 20, 30) < 25
+    assert rate(journal, 80, 90) == pytest.approx(50, abs=1)
+    assert not unwatched(journal.attempts(), 1 / 50).too_much
+
+
+def test_429_lowers_the_rate_during_a_fault_and_only_while_it_lasts():
+    journal = simulate(Shedding(from_the_fault(20, until=25), Result("fail", status=429)), 70)
+    assert rate(journal, 15, 20) <= 20
+    assert rate(journal, 65, 70) == pytest.approx(50, abs=1)
+
+
+@pytest.mark.parametrize(("capacity", "planned"), [(35, 50), (10, 50), (5, 10)])
+def test_failures_that_come_and_go_with_the_rate_are_not_judged(capacity, planned):
+    journal = simulate(Shedding(from_the_fault(capacity)), 70, planned)
+    for found in (verdict(journal, 1), verdict(journal, 1, Moment(FAULT, FAULT + 0.1))):
+        assert found.kind == "invalid"
+        assert "most_per_second" in found.reason
+    for matcher in (served.turned_away_at_most(0), served.turned_away_at_most(1)):
+        with pytest.raises(Unknown, match="most_per_second"):
+            matcher.matches(statistics(journal))
+
+
+@pytest.mark.parametrize(
+    ("kind", "capacity", "agents"),
+    [
+        pytest.param(Probed, 12, [[PAGE]], id="out of service after its probes"),
+        pytest.param(Queue, 8, [[PAGE]], id="a queue that outlasts the timeout"),
+        pytest.param(Shedding, 24, [[PAGE, "other"]], id="two probes"),
+        pytest.param(Shedding, 24, [[PAGE], ["other"]], id="two agents"),
+    ],
+)
+def test_no_failure_of_an_overload_is_left_to_blame_on_the_target(kind, capacity, agents):
+    journal = simulate(kind(from_the_fault(capacity)), 50, agents=agents)
+    with pytest.raises(Unknown, match="most_per_second"):
+        served.turned_away_at_most(0).matches(statistics(journal))
+
+
+@pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
+@pytest.mark.parametrize(("first", "pause", "second"), [(2.6, 5.4, 2.6), (1.6, 4.5, 1.6), (3.2, 3.3, 3.4)])
+def test_two_outages_in_a_row_are_no_overload(first, pause, second, result):
+    again = FAULT + first + pause
+    journal = simulate(down((FAULT, FAULT + first), (again, again + second), result=result), 36)
+    assert any(one.raised for one in journal.slow_phases)
+    assert not served.turned_away_at_most(0).matches(statistics(journal))
+
+
+@pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
+@pytest.mark.parametrize("seconds", [2.5, 4, 8, 40])
+def test_an_outage_that_ends_while_the_observer_is_slow_stays_what_it_is(seconds, result):
+    journal = simulate(down((FAULT, FAULT + seconds), result=result), FAULT + seconds + 25)
+    seen = measure(journal, PAGE, FAULT)
+    assert journal.slow_phases
+    assert not seen.own_failures
+    assert seen.bounds.lower <= seconds <= seen.bounds.upper <= seconds + 1.1
+    assert statistics(journal).percent_failed == pytest.approx(100 * seconds / (seconds + 25), rel=0.3)
+    assert not served.turned_away_at_most(5).matches(statistics(journal))
+    assert rate(journal, FAULT + seconds + 10, FAULT + seconds + 25) == pytest.approx(50, abs=1)
+
+
+def test_a_long_outage_is_red_although_the_target_is_overloaded_afterwards():
+    shedding = Shedding(from_the_fault(20))
+    journal = simulate(lambda now: (0.002, REFUSED) if FAULT <= now < FAULT + 35 else shedding(now), 100)
+    assert measure(journal, PAGE, FAULT).own_failures
+    assert verdict(journal, 34).kind == "broken"
+    assert not served.were_never_all_refused_for(30).matches(statistics(journal))
+
+
+def test_an_overload_after_an_outage_does_not_prolong_it():
+    shedding = Shedding(from_the_fault(20))
+    journal = simulate(lambda now: (0.002, REFUSED) if FAULT <= now < FAULT + 8 else shedding(now), 45)
+    assert measure(journal, PAGE, FAULT).without_own.lower == pytest.approx(8, abs=0.5)
+
+
+@pytest.mark.parametrize("period", [4, 6, 9])
+def test_a_target_that_flaps_by_itself_is_red(period):
+    journal = simulate(down(*((start, start + 2.5) for start in range(int(FAULT), 70, period))), 70)
+    assert verdict(journal, 1).kind == "broken"
+
+
+@pytest.mark.parametrize("share", [0.02, 0.1, 0.2, 0.5])
+@pytest.mark.parametrize("planned", [10, 50])
+def test_a_share_that_fails_at_any_rate_is_red(share, planned):
+    dice = random.Random(7)
+    journal = simulate(lambda now: (0.005, REFUSED if now >= FAULT and dice.random() < share else OK), 80, planned)
+    assert verdict(journal, 30).kind == "broken"
+
+
+def test_a_target_that_is_slow_at_any_rate_is_asked_at_the_full_one():
+    journal = simulate(lambda now: (0.8 if now >= FAULT else 0.005, OK), 70)
+    assert rate(journal, 10, 70) > 30
+    assert not served.were_served_within(95, 0.5).matches(statistics(journal))
+
+
+def test_late_answers_that_come_with_the_rate_are_not_judged():
+    with pytest.raises(Unknown, match="most_per_second"):
+        served.were_served_within(95, 0.1).matches(statistics(simulate(Queue(from_the_fault(15)), 40)))
+
+
+def test_answers_that_are_late_at_the_lowest_rate_too_are_judged():
+    shedding = Shedding(from_the_fault(20))
+    journal = simulate(lambda now: (0.2, shedding(now)[1]), 30)
+    assert not served.were_served_within(95, 0.1).matches(statistics(journal))
+
+
+def test_a_promise_about_a_load_returns_to_its_rate_after_a_slow_warm_up():
+    journal = simulate(Queue(lambda now: 35 if 2 <= now < 5 else 1000), 20, keep_rate=9)
+    assert journal.slow_phases
+    assert rate(journal, 10, 20) == pytest.approx(50, abs=1)
+
+
+def test_a_promise_about_a_load_keeps_its_rate():
+    assert not simulate(Queue(from_the_fault(30)), 25, keep_rate=0).slow_phases
+
+
+@pytest.mark.parametrize(("failing", "ours"), [({300, 302, 304, 305}, 4), ({300}, 0), ({300, 301, 302, 303}, 0)])
+def test_a_burst_among_hurried_requests_is_ours_but_no_single_failure_and_no_outage(failing, ours):
+    kinds = itertools.cycle(["", *["hurried"] * 9])
+    attempts = [
+        Attempt(PAGE, seq, seq / 100, seq / 100, seq / 100, "fail" if seq in failing else "ok", extra=next(kinds))
+        for seq in range(1000)
+    ]
+    assert len(own_failures(customers.journal(attempts), 0.0)) == ours
+
+
+def test_a_result_that_was_earned_at_a_lower_rate_says_so():
+    assert "times a second, not 50" in lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
+    assert not lowered_rate(simulate(down((FAULT, FAULT + 20)), 45).attempts(), 50)
+
+
+@pytest.mark.parametrize(
+    ("seconds", "every", "kind"), [(0.15, 200, "invalid"), (0.005, 200, "broken"), (0.15, 3, "broken")]
+)
+def test_a_rare_conflict_between_two_of_our_own_writes_is_not_judged(seconds, every, kind):
+    turns, conflict = itertools.count(1), Result("fail", "conflict", 409)
+    journal = simulate(lambda now: (seconds, conflict if now > FAULT and next(turns) % every == 0 else OK), 70, 10)
+    assert verdict(journal, 30, Moment(FAULT, FAULT + 0.1)).kind == kind

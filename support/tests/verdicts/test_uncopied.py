@@ -1,0 +1,71 @@
+"""A write that no replica has yet has served its client, but nobody has promised that it survives."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import nullcontext
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base.waiting import Unknown
+from holdfast.observer.agent.probes import HttpProbe as Probe
+from holdfast.observer.agent.result import Result
+from holdfast.observer.agent.runs import Runs, now
+from holdfast.observer.plan import HttpProbe, ProbePlan
+from holdfast.scenario.traffic import Writers
+from holdfast.verdicts.attempts import Journal, Outcome, newest_row
+from holdfast.verdicts.downtime import downtime
+from holdfast.verdicts.ledger import compare
+from support.tests.verdicts.test_downtime import steady
+from support.tests.verdicts.test_ledger import attempts, stored
+
+
+@pytest.mark.parametrize(("outcome", "seconds"), [("uncopied", 5), ("info", 15)])
+def test_an_outage_ends_with_the_first_write_that_is_accepted(outcome: Outcome, seconds: float) -> None:
+    made = [replace(one, outcome=outcome) if 15 <= one.start < 25 else one for one in steady(10, 0, 40, (10, 15))]
+    seen = downtime(made, 9.0)
+    assert (seen.lower, seen.upper) == pytest.approx((seconds, seconds), abs=0.2)
+
+
+def test_it_does_not_break_a_row_of_served_clients() -> None:
+    assert newest_row([*attempts(10), *attempts(5, "uncopied", 10), *attempts(10, begin=15)]).confirmed == 25
+
+
+@pytest.mark.parametrize("survives", [True, False])
+def test_the_ledger_neither_misses_it_nor_takes_it_for_a_phantom(survives: bool) -> None:
+    copied, alone = attempts(10), attempts(5, "uncopied", 10)
+    verdict = compare([*copied, *alone], stored([*copied, *alone] if survives else copied), "the leader", fault=4.5)
+    assert verdict.clean
+    assert verdict.confirmed == 10
+
+
+def test_the_wait_for_a_replica_is_not_booked_on_the_client(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def accepted_at_once(*_: object) -> Result:
+        accepted = now()
+        await asyncio.sleep(0.3)
+        return Result("uncopied", end=accepted)
+
+    async def story() -> Journal:
+        runs, journal = Runs(tmp_path), Journal()
+        run = runs.start(ProbePlan([HttpProbe("cache", 20, ["unused"], within=2)], 0.2).body("one"))
+        while run.running:
+            await asyncio.sleep(0.05)
+        journal.feed(runs.lines("one", 0))
+        return journal
+
+    monkeypatch.setattr(Probe, "attempt", accepted_at_once)
+    made = asyncio.run(story()).attempts("cache")
+    assert {(one.outcome, one.ok) for one in made} == {("uncopied", True)}
+    assert min(one.seconds for one in made) < 0.3
+
+
+@pytest.mark.parametrize("last", ["ok", "uncopied", "fail"])
+def test_no_fault_begins_while_writes_keep_failing(last: Outcome) -> None:
+    made = [*attempts(300), *attempts(5, last, 300)]
+    run = SimpleNamespace(journal=Journal(), attempts=lambda _: made, wait_confirmed=lambda *_, **__: None)
+    writers = Writers(run, "ledger", made[0].probe, most=0)
+    with pytest.raises(Unknown, match="most_per_second") if last == "fail" else nullcontext():
+        writers.warm_up(0.1)
