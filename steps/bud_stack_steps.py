@@ -12,6 +12,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.incident import incident_of
 from holdfast.scenario.inspection_results import Requests
 from holdfast.scenario.refusals import is_refused_because
 from holdfast.scenario.world import BehaveContext
@@ -165,7 +166,7 @@ def closed_stays_closed(context: BehaveContext) -> None:
 def unserved_were_told(context: BehaveContext, limit: Duration) -> None:
     """Or that nobody knows whether it was done; nobody was left without an answer."""
     demand_open(context.world.installation.profile, "refusal_codes")
-    refused = served.refusals(context.world.incident).attempts
+    refused = served.refusals(incident_of(context.world)).attempts
     expect(refused, customers.were_told_why(limit), "Customers were not told clearly why they are not served")
 
 

@@ -6,14 +6,14 @@ from collections.abc import Callable
 
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.refusals import RefusalAttempt
 from holdfast.scenario.world import BehaveContext, World
 from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, signatures, turned_down
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 
 
 @when("a caller sends {message:Message}", formerly="somebody sends {message:Message}")
-def caller_sends(context: BehaveContext, message: Callable[[World], Attempt]) -> None:
+def caller_sends(context: BehaveContext, message: Callable[[World], RefusalAttempt]) -> None:
     """Signed with the shared key, and followed by a correct message for comparison."""
     context.world.things.put(message(context.world))
 

@@ -16,7 +16,7 @@ from holdfast.scenario.world import BehaveContext
 @then("every part was running within {limit:Duration} after the installation")
 def every_part_is_running(context: BehaveContext, limit: Duration) -> None:
     """Every part is there in the agreed number, ready, and of the present revision."""
-    left = context.world.things.get(readiness.Readiness).left(limit)
+    left = context.world.things.get(readiness.WorkloadsReadiness).left(limit)
     observe = readiness.observer_of(context.world.installation)
     context.world.eventually(observe, workloads.are_complete(), left, "Not every part of the system is running")
 

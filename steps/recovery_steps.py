@@ -12,7 +12,7 @@ from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario import fault_injection
 from holdfast.scenario.comparison import Compared, has_no_differences
-from holdfast.scenario.incident import keeps_the_promise
+from holdfast.scenario.incident import incident_of, keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
 from holdfast.stores import failover, isolation, ledger, split_brain
 
@@ -20,7 +20,7 @@ from holdfast.stores import failover, isolation, ledger, split_brain
 @then("customers {are_back:Back} again within {limit:Duration}")
 def customers_are_back(context: BehaveContext, are_back: str, limit: Duration) -> None:
     """The interruption that customers saw was not longer; it is known between two bounds, and both must say so."""
-    judged = context.world.incident.judge(limit)
+    judged = incident_of(context.world).judge(limit)
     reason = f"Customers {are_back} again within {limit}: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"customers served within {limit}", figure_told=True), reason)
 
@@ -79,7 +79,7 @@ def part_is_complete_again(context: BehaveContext, part: str, limit: Duration) -
 @then("every confirmed sale is stored exactly once")
 def every_confirmed_sale_is_stored(context: BehaveContext) -> None:
     """What customers were told is in every database and in the shop's own list; no stored data is damaged."""
-    incident = context.world.incident
+    incident = incident_of(context.world)
     read = ledger.read_stored(incident)
     expect(read, ledger.keeps_what_was_confirmed(incident), "A confirmed sale is not stored as it was confirmed")
 
@@ -100,7 +100,7 @@ def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comp
 @then("no instance of the {part:Part} has restarted")
 def no_instance_has_restarted(context: BehaveContext, part: str) -> None:
     """Every instance from before the failure is still running."""
-    seen = served.lives(context.world.incident, part)
+    seen = served.lives(incident_of(context.world), part)
     expect(seen, served.are_the_same(), f"An instance of the {part} did not keep running")
 
 
@@ -113,7 +113,7 @@ def website_was_not_restarted(context: BehaveContext) -> None:
 @then("no instance of the application was taken out of service")
 def no_instance_was_taken_out(context: BehaveContext) -> None:
     """The number of instances that receive requests was never lower than before the failure."""
-    seen = served.taken_out(context.world.incident)
+    seen = served.taken_out(incident_of(context.world))
     expect(seen, served.never_taken_out(), "Instances were taken out of service although they could sell")
 
 

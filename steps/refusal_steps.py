@@ -10,19 +10,19 @@ from holdfast.runner.grammar import then, when
 from holdfast.scenario import refusals
 from holdfast.scenario.comparison import Confirmed, has_no_differences
 from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.refusals import RefusalAttempt
 from holdfast.scenario.world import BehaveContext, World
 
 
 @when("somebody {pretends:Pretence} with {what:Credentials}")
 @when("a stranger {pretends:Pretence} with {what:Credentials}")
-def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], Attempt], what: str) -> None:
+def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], RefusalAttempt], what: str) -> None:
     """With a wrong name or password by signing in; with a false sign-in by looking and changing something."""
     context.world.things.put(pretends(context.world, what))
 
 
 @when("{somebody_tries:Trial} for each of these mistakes:")
-def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], Attempt]) -> None:
+def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], RefusalAttempt]) -> None:
     """Each mistake is made in something that would be good without it."""
     context.world.things.put(somebody_tries(context.world, context.table))
 
@@ -45,7 +45,7 @@ def message_is_clear(context: BehaveContext) -> None:
 @then("nothing stored has changed")
 def nothing_stored_has_changed(context: BehaveContext) -> None:
     """Whatever was tried has added, changed and removed nothing, at once and a little later."""
-    refusals.demand_unchanged(context.world.things.get(refusals.Attempt))
+    refusals.demand_unchanged(context.world.things.get(refusals.RefusalAttempt))
 
 
 @then("the database has the {thing:Thing} exactly as confirmed")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.incident import incident_of
 from holdfast.scenario.world import BehaveContext
 from holdfast_examples.svetu.binding import (
     breaker,
@@ -95,7 +96,7 @@ def service_has_answered_itself(context: BehaveContext) -> None:
 )
 def nobody_was_misled(context: BehaveContext) -> None:
     """Each request during the failure got the listing or an error, never a 404."""
-    seen = customers.since_fault(context.world.incident)
+    seen = customers.since_fault(incident_of(context.world))
     expect(seen, customers.deny_no_listing(), "Customers were told that a listing does not exist")
 
 

@@ -9,7 +9,8 @@ from holdfast.checks import served, silence, turned_away
 from holdfast.checks.web import endurance
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic_guard
+from holdfast.scenario.incident import incident_of
 from holdfast.scenario.world import BehaveContext
 from holdfast.stores import isolation
 from holdfast.stores.store import store_of
@@ -18,7 +19,7 @@ from holdfast.stores.store import store_of
 @given("customers are {doing:Doing}")
 def customers_are_doing(context: BehaveContext, doing: str) -> None:
     """They do this all the time, whatever happens to the system."""
-    traffic.begin(context.world, context.world.installation.customers(doing))
+    traffic_guard.begin(context.world, context.world.installation.customers(doing))
 
 
 @when("customers are {doing:Doing} for {span:Duration}")
@@ -37,7 +38,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic.begin(context.world, store_of(context.world.installation, store).begin_writing())
+    traffic_guard.begin(context.world, store_of(context.world.installation, store).begin_writing())
 
 
 @given("a program keeps its connection to the leading {store:Member}")
@@ -74,7 +75,7 @@ def customers_were_served_within(context: BehaveContext, share: Decimal, whose: 
 @then("customers waited between {least:Duration} and {most:Duration} longer meanwhile")
 def customers_waited_longer(context: BehaveContext, least: Duration, most: Duration) -> None:
     """By so much half of them at least had to wait longer for the same, and no more."""
-    seen = served.waits(context.world.incident)
+    seen = served.waits(incident_of(context.world))
     expect(seen, served.grew_by(least, most), f"Customers did not wait {least} to {most} longer")
 
 
@@ -90,5 +91,5 @@ def site_was_never_away_for_longer(context: BehaveContext, gap: Duration, site: 
 @then("customers who cannot buy are told so within {limit:Duration}")
 def customers_are_told(context: BehaveContext, limit: Duration) -> None:
     """Nobody is left waiting, and nobody is refused without being told why."""
-    seen = served.refusals(context.world.incident)
+    seen = served.refusals(incident_of(context.world))
     expect(seen, served.are_clear(limit), "Customers were not told clearly that they cannot buy")

@@ -14,10 +14,10 @@ from holdfast.base.progress import Steps
 
 if TYPE_CHECKING:
     from holdfast.kube import Cluster
-    from holdfast_lab.systems import System
+    from holdfast_lab.systems import ExampleSystem
 
 
-def _setups(options: argparse.Namespace) -> list[System]:
+def _setups(options: argparse.Namespace) -> list[ExampleSystem]:
     from holdfast_lab import systems
 
     return [one for name in options.setups for one in systems.named(name, systems.SETUPS)]

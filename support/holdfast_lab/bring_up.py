@@ -9,11 +9,11 @@ from concurrent.futures import ThreadPoolExecutor
 from holdfast.base.progress import Steps
 from holdfast.clusters.base import ClusterProvider
 from holdfast_lab import delivery, optional
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 
 
 def up(
-    wanted: Callable[[], Sequence[System]],
+    wanted: Callable[[], Sequence[ExampleSystem]],
     nodes: int,
     platform: ClusterProvider,
     steps: Steps,
@@ -42,7 +42,7 @@ def add(names: Sequence[str], platform: ClusterProvider, steps: Steps) -> None:
         optional.add(names, steps)
 
 
-def deliverable(wanted: Sequence[System], platform: ClusterProvider, steps: Steps) -> Sequence[System]:
+def deliverable(wanted: Sequence[ExampleSystem], platform: ClusterProvider, steps: Steps) -> Sequence[ExampleSystem]:
     """All but those that consist of an optional program that cannot be had. Raises Refusal when none is left."""
     if platform.name == "existing":
         return wanted
@@ -53,6 +53,6 @@ def deliverable(wanted: Sequence[System], platform: ClusterProvider, steps: Step
     return left
 
 
-def unavailable_part(system: System) -> str:
+def unavailable_part(system: ExampleSystem) -> str:
     """The optional program without which a system cannot be delivered in this run; empty if there is none."""
     return next(filter(optional.unavailable, system.consists_of), "")

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from holdfast.base.progress import Steps
 from holdfast.clusters.base import ClusterProvider
 from holdfast_lab import delivery, systems
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 
 
 @dataclass
@@ -17,7 +17,7 @@ class SystemScheduler:
 
     platform: ClusterProvider
     steps: Steps = field(default_factory=Steps)
-    everybody: Sequence[System] = field(default_factory=lambda: systems.named(systems.ALL))
+    everybody: Sequence[ExampleSystem] = field(default_factory=lambda: systems.named(systems.ALL))
     _namespaces: Sequence[str] = ()  # of the systems that are running
 
     def make_for(self, *namespaces: str) -> None:

@@ -26,7 +26,7 @@ from holdfast.clusters.base import ClusterProvider, ImageArchive
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl, manifests, ownership, secret_values
 from holdfast_lab.freshness import lack_of, pod_ready
-from holdfast_lab.systems import ALL, SETUPS, SHIPPED, System, named
+from holdfast_lab.systems import ALL, SETUPS, SHIPPED, ExampleSystem, named
 
 if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
     from holdfast.kube import Cluster
@@ -49,7 +49,7 @@ STAMP_DIGITS = 12  # 48 bits tell versions apart
 Object = dict[str, Any]
 
 
-def archives(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> list[ImageArchive]:
+def archives(systems: Iterable[ExampleSystem], platform: ClusterProvider, steps: Steps) -> list[ImageArchive]:
     """The images of systems and of the suite's own pods, built if need be; none where the platform has a registry."""
     if platform.name == "existing":
         return []
@@ -58,7 +58,7 @@ def archives(systems: Iterable[System], platform: ClusterProvider, steps: Steps)
     return system_images.with_observer([system.folder for system in systems], steps)
 
 
-def deliver(system: System, platform: ClusterProvider, steps: Steps, broken: str = "") -> None:
+def deliver(system: ExampleSystem, platform: ClusterProvider, steps: Steps, broken: str = "") -> None:
     """Applies a system and waits until it is Ready. Idempotent; scales up a system that is asleep.
 
     `broken` is the ID of the sabotage whose variant is deployed. A system still marked by an interrupted sabotage is
@@ -69,7 +69,7 @@ def deliver(system: System, platform: ClusterProvider, steps: Steps, broken: str
     _Delivery(system, platform, broken).run(steps)
 
 
-def deliver_all(wanted: Collection[System], platform: ClusterProvider, steps: Steps) -> None:
+def deliver_all(wanted: Collection[ExampleSystem], platform: ClusterProvider, steps: Steps) -> None:
     """Deliver systems and set-ups one after the other. Set-ups that are not among them sleep from now on."""
     put_to_sleep([one for one in named(ALL, SETUPS) if one not in wanted], platform, steps)
     with ThreadPoolExecutor() as threads:  # mostly all is well, and each look waits for kubectl several times
@@ -81,7 +81,7 @@ def deliver_all(wanted: Collection[System], platform: ClusterProvider, steps: St
             deliver(system, platform, steps)
 
 
-def put_to_sleep(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> None:
+def put_to_sleep(systems: Iterable[ExampleSystem], platform: ClusterProvider, steps: Steps) -> None:
     """Scales systems to zero, keeping their data and remembering their replica counts.
 
     An HPA is inactive at zero replicas. Skips systems that are not deployed; does nothing on an existing cluster.
@@ -97,7 +97,7 @@ def put_to_sleep(systems: Iterable[System], platform: ClusterProvider, steps: St
             one.wait_until_empty(awake)
 
 
-def wake(systems: Iterable[System], platform: ClusterProvider, steps: Steps) -> None:
+def wake(systems: Iterable[ExampleSystem], platform: ClusterProvider, steps: Steps) -> None:
     """Restores the replica counts of sleeping systems, and waits until they are Ready."""
     woken = [one for one in _of_ours(systems, platform) if one.restore_awake_sizes()]
     for one in woken:
@@ -112,7 +112,7 @@ def is_asleep(cluster: Cluster, namespace: str) -> bool:
 
 
 @contextmanager
-def only_awake(system: System, platform: ClusterProvider, steps: Steps) -> Iterator[None]:
+def only_awake(system: ExampleSystem, platform: ClusterProvider, steps: Steps) -> Iterator[None]:
     """Let every other system sleep while the block runs; afterwards all reference systems are awake, but no set-up."""
     references, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
     try:
@@ -123,21 +123,21 @@ def only_awake(system: System, platform: ClusterProvider, steps: Steps) -> Itera
         wake(references, platform, steps)
 
 
-def _of_ours(systems: Iterable[System], platform: ClusterProvider) -> list[_Delivery]:
+def _of_ours(systems: Iterable[ExampleSystem], platform: ClusterProvider) -> list[_Delivery]:
     return [] if platform.name == "existing" else [_Delivery(system, platform) for system in systems]
 
 
-def mark(system: System, platform: ClusterProvider, sabotage: str) -> None:
+def mark(system: ExampleSystem, platform: ClusterProvider, sabotage: str) -> None:
     """Annotates the system's namespace with a sabotage, before it is applied."""
     _Delivery(system, platform).annotate(MARK, sabotage)
 
 
-def unmark(system: System, platform: ClusterProvider) -> None:
+def unmark(system: ExampleSystem, platform: ClusterProvider) -> None:
     """Removes that annotation, after the sabotage is reverted."""
     _Delivery(system, platform).annotate(MARK, None)
 
 
-def remove(system: System, platform: ClusterProvider) -> None:
+def remove(system: ExampleSystem, platform: ClusterProvider) -> None:
     """Remove a system with everything in its namespace; a variant that lives in another one, too."""
     _Delivery(system, platform).remove()
 
@@ -157,7 +157,7 @@ def restore_sizes(platform: ClusterProvider) -> None:
 
 @dataclass(frozen=True)
 class _Delivery:
-    system: System
+    system: ExampleSystem
     platform: ClusterProvider
     broken: str = ""
 

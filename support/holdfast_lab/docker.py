@@ -25,7 +25,7 @@ from holdfast_lab.embedded import addons, platform_images, routes
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.kubeadm import EVICT_AFTER_S, NOT_READY_AFTER_S
 from holdfast_lab.embedded.layout import Folders
-from holdfast_lab.embedded.routes import Route
+from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
 
 CLUSTER = "holdfast"
@@ -227,7 +227,7 @@ class DockerProvider:
                 ExitCode.NO_PLATFORM,
             )
 
-    def _route(self, *, kept: bool) -> Route:
+    def _route(self, *, kept: bool) -> InstallRoute:
         """Get the programs of the add-ons. `kept`: the cluster was there before, and keeps its route."""
         folders, noted = Folders.of_user(), state_dir() / f"{self.name}-route"
         before = noted.read_text() if noted.exists() else Compiled.name  # state that names none is of a compiled one
@@ -237,7 +237,7 @@ class DockerProvider:
         noted.write_text(route.name)
         return route
 
-    def _add_ons(self, route: Route) -> None:
+    def _add_ons(self, route: InstallRoute) -> None:
         from holdfast_lab import kubectl
 
         own = [addons.METRICS] if platform_images.has_metrics(Folders.of_user()) else []

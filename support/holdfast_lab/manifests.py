@@ -10,14 +10,14 @@ from typing import Any
 
 import yaml
 
-from holdfast_lab.systems import LABEL, WITHOUT, System
+from holdfast_lab.systems import LABEL, WITHOUT, ExampleSystem
 
 MODULE = "module.yaml"  # as the kustomization calls what a program's makers ship with it
 Object = dict[str, Any]
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast, where it is installed
 
 
-def rendered(system: System, kubectl: Callable[..., str]) -> list[Object]:
+def rendered(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]:
     """Every object, its namespace and workloads labelled with the system's name. `kubectl` raises what it likes."""
     if "module" not in system.delivery:
         with system.with_variants() as variant:
@@ -33,7 +33,7 @@ def rendered(system: System, kubectl: Callable[..., str]) -> list[Object]:
         return _rendered(system, folder, kubectl)
 
 
-def _rendered(system: System, folder: Path, kubectl: Callable[..., str]) -> list[Object]:
+def _rendered(system: ExampleSystem, folder: Path, kubectl: Callable[..., str]) -> list[Object]:
     text = kubectl("kustomize", "--load-restrictor=LoadRestrictionsNone", str(folder))
     documents = [document for document in yaml.load_all(text, _LOADER) if document]
     for document in documents:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast_lab.systems import LABEL, Object, System
+from holdfast_lab.systems import LABEL, ExampleSystem, Object
 
 
-def is_ours(metadata: Object, system: System) -> bool:
+def is_ours(metadata: Object, system: ExampleSystem) -> bool:
     """Whether a namespace or workload was delivered as part of this system."""
     return bool((metadata.get("labels") or {}).get(LABEL) == system.name)
 
@@ -19,7 +19,7 @@ def pods_of(workloads: Sequence[Object], pods: Sequence[Object]) -> list[str]:
     return [name for name, labels in labelled if any(selector <= labels for selector in selectors)]
 
 
-def refuse_foreign_namespace(namespaces: Sequence[Object], system: System) -> None:
+def refuse_foreign_namespace(namespaces: Sequence[Object], system: ExampleSystem) -> None:
     """Raises Refusal if the system's namespace exists without holdfast's label. `namespaces`: their metadata."""
     if any(one["name"] == system.namespace and not is_ours(one, system) for one in namespaces):
         raise Refusal(
@@ -29,7 +29,7 @@ def refuse_foreign_namespace(namespaces: Sequence[Object], system: System) -> No
         )
 
 
-def refuse_guests(workloads: Sequence[Object], system: System) -> None:
+def refuse_guests(workloads: Sequence[Object], system: ExampleSystem) -> None:
     """Raises Refusal if deleting the system's namespace would also delete foreign workloads.
 
     In a delivery by an earlier release no workload has the label: there guests cannot be told apart.

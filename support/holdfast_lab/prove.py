@@ -37,7 +37,7 @@ FIRST_LINES = 10
 
 
 @dataclass
-class Outcome:
+class PromiseOutcome:
     """What the scenarios of one promise said while the system was broken."""
 
     statuses: list[str] = field(default_factory=list)
@@ -49,13 +49,13 @@ class Outcome:
         return "failed" in self.statuses
 
 
-def outcomes(results: Path) -> dict[str, Outcome]:
+def outcomes(results: Path) -> dict[str, PromiseOutcome]:
     """Statuses and messages per promise, read from a folder of Allure results."""
-    found: dict[str, Outcome] = {}
+    found: dict[str, PromiseOutcome] = {}
     told = (json.loads(path.read_text(encoding="utf-8")) for path in sorted(results.glob("*-result.json")))
     for result in (finding for one in told for finding in result_of({"name": "", **one}).findings()):
         for promise in result.promises:
-            outcome = found.setdefault(promise, Outcome())
+            outcome = found.setdefault(promise, PromiseOutcome())
             outcome.statuses.append(result.status)
             if result.status == "failed":
                 outcome.messages.append(result.message)
@@ -70,7 +70,7 @@ def _first(message: str) -> str:
     return "\n".join(message.splitlines()[:FIRST_LINES])
 
 
-def judge(sabotage: Sabotage, seen: dict[str, Outcome], promises: Iterable[str]) -> list[str]:
+def judge(sabotage: Sabotage, seen: dict[str, PromiseOutcome], promises: Iterable[str]) -> list[str]:
     """What is missing from a proof: promises that stayed green, and a cause that nobody named; empty when proved."""
     complaints = [
         f"{promise} stayed {'/'.join(seen[promise].statuses) if promise in seen else 'unchecked'}"
@@ -83,13 +83,13 @@ def judge(sabotage: Sabotage, seen: dict[str, Outcome], promises: Iterable[str])
     return complaints
 
 
-def judge_harmless(seen: dict[str, Outcome], code: int) -> list[str]:
+def judge_harmless(seen: dict[str, PromiseOutcome], code: int) -> list[str]:
     """What speaks against a variant that must change nothing: promises that did not stay green, or the run's end."""
     complaints = [f"{promise} is {'/'.join(sorted(statuses))}" for promise, statuses in _turned(seen).items()]
     return complaints or ([f"the run ended with {code}"] if code != ExitCode.OK else [])
 
 
-def _turned(seen: dict[str, Outcome]) -> dict[str, set[str]]:
+def _turned(seen: dict[str, PromiseOutcome]) -> dict[str, set[str]]:
     """The promises that did not stay green, with what became of them."""
     turned = {promise: set(outcome.statuses) - {"passed", "skipped"} for promise, outcome in seen.items()}
     return {promise: statuses for promise, statuses in turned.items() if statuses}
@@ -124,7 +124,7 @@ def prove(wanted: Sequence[str], selection: Sequence[str] = (), home: Path = sys
 
 
 def _add_programs(
-    chosen: Iterable[tuple[systems.System, Sequence[Sabotage]]],
+    chosen: Iterable[tuple[systems.ExampleSystem, Sequence[Sabotage]]],
     selection: Sequence[str],
     platform: ClusterProvider,
     steps: Steps,
@@ -140,13 +140,13 @@ def _add_programs(
             provision.add_programs(scenarios, platform, steps, also_for_smoke=bool(one.must_fail))
 
 
-def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.System, Sabotage]]:
+def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.ExampleSystem, Sabotage]]:
     """The variants that are asked for, each with the system that ships it.
 
     A word is an id, with its suffix for one system's alone; the name of a system for all that breaks it, `all` for this
     of every system, or `harmless` for all that break nothing. Raises Refusal for any other.
     """
-    words: dict[str, list[tuple[systems.System, Sabotage]]] = {}
+    words: dict[str, list[tuple[systems.ExampleSystem, Sabotage]]] = {}
     for system in systems.every(home):
         for one in catalogue(system).values():
             for word in (one.id, one.name, systems.ALL, system.name) if one.must_fail else (one.id, HARMLESS):
@@ -158,9 +158,11 @@ def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[
     return sorted(found.values(), key=lambda variant: variant[0].name)  # system by system
 
 
-def runs(chosen: Iterable[tuple[systems.System, Sabotage]]) -> list[tuple[systems.System, list[Sabotage]]]:
+def runs(
+    chosen: Iterable[tuple[systems.ExampleSystem, Sabotage]],
+) -> list[tuple[systems.ExampleSystem, list[Sabotage]]]:
     """What is tried in one run each: a broken variant alone, harmless ones with all that they agree with."""
-    found: list[tuple[systems.System, list[Sabotage]]] = []
+    found: list[tuple[systems.ExampleSystem, list[Sabotage]]] = []
     for system, one in chosen:
         fitting = (tried for owner, tried in found if owner == system and all(map(one.agrees_with, tried)))
         if (beside := next(fitting, None)) is None:
@@ -227,7 +229,7 @@ def _naming(sabotage: Sabotage, red: Sequence[str]) -> str:
     return next((words for words in red if _plain(sabotage.named_cause) in _plain(words)), "")
 
 
-def _tell(sabotage: Sabotage, seen: dict[str, Outcome], complaints: list[str], steps: Steps) -> None:
+def _tell(sabotage: Sabotage, seen: dict[str, PromiseOutcome], complaints: list[str], steps: Steps) -> None:
     proved = "caught" if sabotage.must_fail else "everything stayed green"
     verdict = f"NOT PROVED: {'; '.join(complaints)}" if complaints else proved
     steps.say(f"{sabotage.id} ({sabotage.change}): {verdict}")

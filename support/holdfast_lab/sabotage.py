@@ -15,7 +15,7 @@ from holdfast.base.progress import Steps
 from holdfast.clusters.base import ClusterProvider
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import delivery, kubectl
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 
 # Seconds that a restart of broken workloads may take; some never become ready, which is the point of them.
 ROLLOUT_S = 75
@@ -90,7 +90,7 @@ def together(variants: Sequence[Sabotage]) -> Sabotage:
     )
 
 
-def catalogue(system: System) -> dict[str, Sabotage]:
+def catalogue(system: ExampleSystem) -> dict[str, Sabotage]:
     """All variants that a system ships, by id: those that break promises, then those that must not."""
     files = [system.folder / "sabotages" / name for name in ("catalogue.yaml", "harmless.yaml")]
     entries = [entry for file in files if file.exists() for entry in yaml.safe_load(file.read_text())]
@@ -101,7 +101,7 @@ def catalogue(system: System) -> dict[str, Sabotage]:
 class Saboteur:
     """Breaks and restores. A mark on the namespace says what is broken, so an interrupted proof is repaired by `up`."""
 
-    system: System
+    system: ExampleSystem
     platform: ClusterProvider
     steps: Steps
     _before: Object = field(default_factory=dict)  # the settings that it has changed, as they were

@@ -49,7 +49,7 @@ Object = dict[str, Any]
 
 
 @dataclass(frozen=True)
-class System:
+class ExampleSystem:
     """A reference system as its folder below `home` describes it; `variants` are folders below its sabotages."""
 
     name: str
@@ -60,7 +60,7 @@ class System:
     def folder(self) -> Path:
         return self.home / self.name.replace("-", "_")
 
-    def as_variant(self, *variants: str) -> System:
+    def as_variant(self, *variants: str) -> ExampleSystem:
         """The same system, delivered in another way."""
         return replace(self, variants=variants)
 
@@ -159,28 +159,28 @@ def known(home: Path = SHIPPED) -> list[str]:
     return sorted(path.parent.name.replace("_", "-") for path in home.glob("*/delivery.yaml"))
 
 
-def named(name: str, home: Path = SHIPPED) -> list[System]:
+def named(name: str, home: Path = SHIPPED) -> list[ExampleSystem]:
     """The system or set-up of that name, or every one for `all`. Raises Refusal UNKNOWN_SYSTEM when there is none."""
     names = known(home)
     if name not in (ALL, *names):
         remedy = f"Choose one of: {', '.join(names)}, {ALL}."
         kind = "set-up" if home == SETUPS else "reference system"
         raise Refusal(f"There is no {kind} called {name!r}.", remedy, ExitCode.UNKNOWN_SYSTEM)
-    return [System(one, home) for one in names if name in (ALL, one)]
+    return [ExampleSystem(one, home) for one in names if name in (ALL, one)]
 
 
-def every(home: Path = SHIPPED) -> list[System]:
+def every(home: Path = SHIPPED) -> list[ExampleSystem]:
     """All reference systems in a folder; the set-ups, too, with those that this checkout ships."""
     return [*named(ALL, home), *(named(ALL, SETUPS) if home == SHIPPED else [])]
 
 
-def among(names: Iterable[str]) -> list[System]:
+def among(names: Iterable[str]) -> list[ExampleSystem]:
     """The reference systems and set-ups among names; others are somebody's own and not ours to deliver."""
     ours = {one.name: one for one in every()}
     return [ours[name] for name in dict.fromkeys(names) if name in ours]
 
 
-def living_in(namespace: str) -> System | None:
+def living_in(namespace: str) -> ExampleSystem | None:
     """Who is delivered into a namespace; None when it is somebody else's."""
     return next((one for one in every() if one.namespace == namespace), None)
 

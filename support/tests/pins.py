@@ -26,7 +26,7 @@ from holdfast.report import report
 from holdfast_lab.embedded import host, images, prebuilt, programs, system_images
 from holdfast_lab.embedded.go import Go
 from holdfast_lab.embedded.layout import HERE
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 
 # The first command needs everything "always", and everything of one of the two routes.
 Need = Literal["always", "prebuilt", "compiled", "later"]
@@ -106,7 +106,7 @@ def _python(scratch: Path) -> Iterator[Source]:
 
 def _recipes() -> list[tuple[images.Recipe, Need]]:
     """Every image; those of the first command come last."""
-    common, observer, first = system_images.COMMON, system_images.OBSERVER, System(USUAL).folder
+    common, observer, first = system_images.COMMON, system_images.OBSERVER, ExampleSystem(USUAL).folder
     shared = system_images.entries(common)
     listed: list[tuple[Path, dict[str, object], Need]] = [(common, entry, "later") for entry in shared.values()]
     for folder in [*(file.parent for file in common.parent.rglob("images.yaml")), observer, first]:

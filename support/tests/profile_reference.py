@@ -14,7 +14,7 @@ import yaml
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
-from holdfast.profiles.model import Profile, Section, Workload
+from holdfast.profiles.model import Profile, Section, WorkloadSection
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.section import section_of
 
@@ -59,7 +59,9 @@ def _section_in(annotation: Any) -> type[BaseModel] | None:
 
 
 def _table(title: str, section: type[BaseModel]) -> Iterator[str]:
-    shared = Workload.model_fields if issubclass(section, Workload) and section is not Workload else {}
+    shared = (
+        WorkloadSection.model_fields if issubclass(section, WorkloadSection) and section is not WorkloadSection else {}
+    )
     more = " It may have every key of `workloads`, too." if shared else ""
     yield f"### {title}\n\n{_plain(section.__doc__)}{more}\n"
     yield "| key | what stands there | when left out |\n|---|---|---|"

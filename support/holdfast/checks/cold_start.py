@@ -21,6 +21,7 @@ from holdfast.scenario.recovery import SystemHealth, read_strength
 from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, begin
+from holdfast.stores.store import store_of
 from holdfast.verdicts import recovery_budget
 
 POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died
@@ -37,7 +38,7 @@ class ColdStart:
 
 def _begin(world: World) -> tuple[Failover, ColdStart]:
     incident, system = begin(world, DATABASE), world.installation
-    incident.causes = system.database.not_persistent()
+    incident.causes = store_of(system, DATABASE).not_persistent()
     world.things.put(start := ColdStart({pod.uid: pod.restarts for pod in all_pods(system)}, incident.causes))
     return incident, start
 

@@ -11,7 +11,7 @@ from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, unexplained_restarts
-from holdfast.scenario.incident import Incident, Judged
+from holdfast.scenario.incident import Incident, Judged, incident_of
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores import failover, failures
@@ -60,7 +60,7 @@ def _stop(writer: Traffic) -> None:
 
 def judge_after_return(world: World, limit: float) -> Judged:
     """Whether customers were served again for good `limit` seconds after the store took writes again."""
-    incident, crashed = world.incident, world.things.get(Dependency)
+    incident, crashed = incident_of(world), world.things.get(Dependency)
     back = _back(incident, crashed)
     when = f"{back.after - incident.fault:.1f} to {back.before - incident.fault:.1f} s after the crash"
     judged = incident.judge(limit, back, figures=[(f"{crashed.noun} back", when)], after=f"the {crashed.noun} was back")
@@ -101,7 +101,7 @@ def _back(incident: Incident, crashed: Dependency) -> Moment:
 
 def _restarts(world: World) -> list[str]:
     """The restarts of the website's pods since the fault."""
-    lives = [served.lives(world.incident, part) for part in world.installation.serving]
+    lives = [served.lives(incident_of(world), part) for part in world.installation.serving]
     if not any(one.number for one in lives):
         raise Unknown("no instance was there before the fault")
     if not (changed := [text for one in lives for text in one.changed]):
@@ -113,7 +113,7 @@ def _restarts(world: World) -> list[str]:
 
 def demand_no_restart(world: World) -> None:
     """Raises Broken when a pod of the website has restarted since the fault; Skipped when nothing could be shown."""
-    incident = world.incident
+    incident = incident_of(world)
     if not incident.traffic.given_up:
         incident.settle()
     none: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)

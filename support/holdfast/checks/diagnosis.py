@@ -36,7 +36,7 @@ _ERROR = re.compile(
 
 
 @dataclass(frozen=True, slots=True)
-class Finding:
+class AreaDiagnosis:
     """One area: how it is, in words, and what is wrong with it."""
 
     area: str
@@ -51,13 +51,13 @@ class Finding:
         return "; ".join(self.lines())
 
 
-def diagnose(system: Installation, area: str) -> Finding:
+def diagnose(system: Installation, area: str) -> AreaDiagnosis:
     """Inspects one area. Raises ApiError or Unknown when it cannot be read."""
     seen, causes = _LOOKS[area](system)
-    return Finding(area, seen, causes)
+    return AreaDiagnosis(area, seen, causes)
 
 
-def observer_of(system: Installation, area: str) -> Callable[[Deadline], Finding]:
+def observer_of(system: Installation, area: str) -> Callable[[Deadline], AreaDiagnosis]:
     return lambda _: diagnose(system, area)
 
 

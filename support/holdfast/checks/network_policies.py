@@ -15,7 +15,7 @@ from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_t
 from holdfast.kube import ApiError
 from holdfast.observer import install
 from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
-from holdfast.profiles.model import Workload
+from holdfast.profiles.model import WorkloadSection
 from holdfast.profiles.stores import Server
 from holdfast.report.attach import attach_text
 from holdfast.scenario.inspection_results import Answers
@@ -31,7 +31,7 @@ SUPERVISOR, NAMES, PLATFORM = "database supervisor", "name service", "Kubernetes
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class Destination:
     """One address and port that a caller tries."""
 
     part: str  # an entry of the profile, or one of the three above
@@ -40,7 +40,7 @@ class Target:
 
 
 @dataclass(frozen=True, slots=True)
-class Caller:
+class CallingContainer:
     """The container that connections are tried from."""
 
     title: str  # for the reader
@@ -54,8 +54,8 @@ class Caller:
 class ConnectionAttempt:
     """The outcome of one caller's connection to one target."""
 
-    caller: Caller
-    target: Target
+    caller: CallingContainer
+    target: Destination
     tried: Tried
 
     def __str__(self) -> str:
@@ -87,7 +87,7 @@ class ConnectionAttempts(Answers):
 class Callers:
     """The pods that will try to connect."""
 
-    all: Sequence[Caller]
+    all: Sequence[CallingContainer]
 
 
 def try_every_needed_way(system: Installation) -> ConnectionAttempts:
@@ -162,13 +162,15 @@ def try_what_is_not_needed(system: Installation) -> ConnectionAttempts:
     return _knock(system, wanted)
 
 
-def _knock(system: Installation, wanted: Sequence[tuple[Caller, Sequence[Target]]]) -> ConnectionAttempts:
+def _knock(
+    system: Installation, wanted: Sequence[tuple[CallingContainer, Sequence[Destination]]]
+) -> ConnectionAttempts:
     _demand_alive(system, {target.way: target for _, targets in wanted for target in targets if target.pod})
     return _all(system, wanted, knock, _SILENT_S)
 
 
-def _demand_alive(system: Installation, targets: Mapping[Way, Target]) -> None:
-    def ask(target: Target) -> str:
+def _demand_alive(system: Installation, targets: Mapping[Way, Destination]) -> None:
+    def ask(target: Destination) -> str:
         if target.part == SUPERVISOR:
             url = f"http://{with_port(target.way.host, target.way.port)}/liveness"
             status = system.observer.ask_http(url, within=_ALIVE_S).status
@@ -187,9 +189,12 @@ Trying = Callable[..., list[Tried]]
 
 
 def _all(
-    system: Installation, wanted: Sequence[tuple[Caller, Sequence[Target]]], trying: Trying, within: float
+    system: Installation,
+    wanted: Sequence[tuple[CallingContainer, Sequence[Destination]]],
+    trying: Trying,
+    within: float,
 ) -> ConnectionAttempts:
-    def attempt(one: tuple[Caller, Sequence[Target]]) -> list[ConnectionAttempt]:
+    def attempt(one: tuple[CallingContainer, Sequence[Destination]]) -> list[ConnectionAttempt]:
         caller, targets = one
         ways = [target.way for target in targets]
         try:
@@ -217,13 +222,13 @@ def _labels(system: Installation, part: str) -> dict[str, str]:
     return {key: value for key, value in _ready(system, part)[0].labels.items() if key in named}
 
 
-def _callers(system: Installation, part: str, pods: Sequence[Pod]) -> list[Caller]:
+def _callers(system: Installation, part: str, pods: Sequence[Pod]) -> list[CallingContainer]:
     container = system.profile.entry(part).container
-    return [Caller(f"the {part}", part, system.namespace, pod.name, container) for pod in pods]
+    return [CallingContainer(f"the {part}", part, system.namespace, pod.name, container) for pod in pods]
 
 
-def _as_caller(stranger: ProbePod) -> Caller:
-    return Caller(stranger.title, "", stranger.namespace, stranger.name, CONTAINER)
+def _as_caller(stranger: ProbePod) -> CallingContainer:
+    return CallingContainer(stranger.title, "", stranger.namespace, stranger.name, CONTAINER)
 
 
 def _reaches(system: Installation, part: str) -> set[str]:
@@ -232,19 +237,19 @@ def _reaches(system: Installation, part: str) -> set[str]:
     return known | {SUPERVISOR, PLATFORM} if _manager_port(entry) and part in known else known
 
 
-def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) -> list[Target]:
+def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) -> list[Destination]:
     needs = _reaches(system, part)
     some_name = next(iter(name for entry in system.profile.entries.values() for name in entry.services))
-    found = [Target(NAMES, Way(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
+    found = [Destination(NAMES, Way(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
     if PLATFORM in needs:
         # Every cluster has this name, and any pod may read /version.
-        found.append(Target(PLATFORM, Way(PLATFORM, "kubernetes.default", 443, "https", "/version")))
+        found.append(Destination(PLATFORM, Way(PLATFORM, "kubernetes.default", 443, "https", "/version")))
     for name in sorted(needs & set(system.profile.entries)):
         found += _ways_to(system, name, pods[name] if name in pods else _ready(system, name), inside=name == part)
     return found
 
 
-def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bool) -> list[Target]:
+def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bool) -> list[Destination]:
     """As clients call it: a replicated store by each pod, everything else by its Services. `inside`: from a peer."""
     entry = system.profile.entry(name)
     how: How = entry.speaks if isinstance(entry, Server) else "http"
@@ -254,24 +259,24 @@ def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bo
     return [_named(name, service, port, how, entry.health) for service, port in _published(entry)]
 
 
-def _manager_port(entry: Workload) -> int:
+def _manager_port(entry: WorkloadSection) -> int:
     return entry.manager_port if isinstance(entry, Server) else 0
 
 
-def _published(entry: Workload) -> list[tuple[str, int]]:
+def _published(entry: WorkloadSection) -> list[tuple[str, int]]:
     return [(service, port) for service, ports in entry.services.items() for port in sorted(ports)]
 
 
-def _store_targets(system: Installation) -> list[Target]:
+def _store_targets(system: Installation) -> list[Destination]:
     stores = [name for name, entry in system.profile.entries.items() if isinstance(entry, Server)]
     return [target for name in stores for target in _inner_ways_to(system, name)]
 
 
-def _application_targets(system: Installation) -> list[Target]:
+def _application_targets(system: Installation) -> list[Destination]:
     return _inner_ways_to(system, system.profile.site.workloads[-1])
 
 
-def _inner_ways_to(system: Installation, name: str) -> list[Target]:
+def _inner_ways_to(system: Installation, name: str) -> list[Destination]:
     """Every pod by its address, and every Service by its full name, as an intruder would try."""
     entry, pods = system.profile.entry(name), _ready(system, name)
     found = [_at(pod, name, entry.port) for pod in pods]
@@ -279,12 +284,12 @@ def _inner_ways_to(system: Installation, name: str) -> list[Target]:
     return found + [_named(name, f"{service}.{system.namespace}", port) for service, port in _published(entry)]
 
 
-def _at(pod: Pod, part: str, port: int, how: How = "http", path: str = "/") -> Target:
-    return Target(part, Way(f"{pod.name}:{port}", pod.ip, port, how, path), pod.name)
+def _at(pod: Pod, part: str, port: int, how: How = "http", path: str = "/") -> Destination:
+    return Destination(part, Way(f"{pod.name}:{port}", pod.ip, port, how, path), pod.name)
 
 
-def _named(part: str, name: str, port: int, how: How = "http", path: str = "/") -> Target:
-    return Target(part, Way(f"{name}:{port}", name, port, how, path))
+def _named(part: str, name: str, port: int, how: How = "http", path: str = "/") -> Destination:
+    return Destination(part, Way(f"{name}:{port}", name, port, how, path))
 
 
 def _all_were_tried(attempts: ConnectionAttempts) -> list[str]:

@@ -35,7 +35,7 @@ NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast ha
 
 
 @dataclass(frozen=True, slots=True)
-class Node:
+class DoomedNode:
     """The node that is to be lost."""
 
     name: str
@@ -54,7 +54,7 @@ class Node:
 class LostNode(Incident):
     """What is known of the loss; the primary is that of the database, if there is one, on another node."""
 
-    node: Node
+    node: DoomedNode
     entrances: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
 
     def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
@@ -78,7 +78,7 @@ class LostNode(Incident):
         return [*(f"every pod was on the lost node: {name}" for name in alone), *self.causes]
 
 
-def node_to_lose(world: World) -> Node:
+def node_to_lose(world: World) -> DoomedNode:
     """A node without control plane and database primary that has a pod of everything else.
 
     Where there is none, the database is switched over, or pods are replaced until one is scheduled there. Raises
@@ -97,7 +97,7 @@ def node_to_lose(world: World) -> Node:
     return _filled(world, chosen)
 
 
-def _filled(world: World, chosen: Node) -> Node:
+def _filled(world: World, chosen: DoomedNode) -> DoomedNode:
     """The node with a pod of everything that it should carry."""
     for name in chosen.lacking:
         _bring(world, name, chosen.name)
@@ -116,7 +116,7 @@ def _carry_website(world: World) -> None:
     if world.suite.platform.node_faults is None:  # any node will do, and no pod is moved for it
         name, _ = places.node_with_website(system)
         there = {part: [pod for pod in system.parts.ready_pods(part) if pod.node == name] for part in system.serving}
-        world.things.put(Node(name, {part: pods for part, pods in there.items() if pods}))
+        world.things.put(DoomedNode(name, {part: pods for part, pods in there.items() if pods}))
         return
     found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading_nodes, len(one.lacking)))
     if not found:
@@ -141,13 +141,13 @@ def spread(system: Installation) -> list[str]:
     return [name for name, one in entries if one.least > 1 and not (isinstance(one, Server) and one.spread)]
 
 
-def _nodes(system: Installation, wanted: Sequence[str]) -> list[Node]:
+def _nodes(system: Installation, wanted: Sequence[str]) -> list[DoomedNode]:
     """Nodes that may fail, with what they carry of this."""
     bodies = system.cluster.list("nodes")
     names = [body["metadata"]["name"] for body in bodies if _CONTROL_PLANE not in body["metadata"].get("labels", {})]
     ready = {name: system.parts.ready_pods(name) for name in wanted}
     return [
-        Node(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})
+        DoomedNode(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})
         for node in sorted(names)
     ]
 
@@ -167,7 +167,7 @@ def _bring(world: World, name: str, node: str) -> None:
 
 def cut_power(world: World) -> LostNode:
     """Powers the node off, with traffic through every remaining ingress node."""
-    system, traffic, node = world.installation, world.traffic, world.things.get(Node)
+    system, traffic, node = world.installation, world.traffic, world.things.get(DoomedNode)
     entrances = {name: address for name, address in system.entrances.items() if name != node.name}
     left = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in entrances.items()}  # as probes are called
     warm_up(world)

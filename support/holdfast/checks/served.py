@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.checks import sample
 from holdfast.checks.autoscaler.latency import read_latency
-from holdfast.checks.autoscaler.load_peak import LoadPeak
+from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.checks.served_statistics import Served as Served
 from holdfast.checks.served_statistics import statistics_of, with_gaps
 from holdfast.checks.web.causes import causes_of_errors

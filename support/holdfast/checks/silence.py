@@ -15,7 +15,7 @@ from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import disturbances
 from holdfast.scenario.disturbances import NAME_SERVICE
-from holdfast.scenario.incident import let_happen
+from holdfast.scenario.incident import incident_of, let_happen
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
@@ -66,7 +66,7 @@ def _silence(world: World, whom: str, noun: str, seconds: float) -> None:
 
 def demand_answers(world: World, limit: float) -> None:
     """Raises Broken when a request that began during the fault took longer. An error or a refusal is an answer."""
-    incident, silent = world.incident, world.things.find(Silent)
+    incident, silent = incident_of(world), world.things.find(Silent)
     traffic = incident.traffic
     if traffic.patience <= limit:
         raise Unknown(f'these customers give up before {limit:g} s are over: say "customers are {PATIENT}"')

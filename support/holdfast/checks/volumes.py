@@ -13,12 +13,13 @@ from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, is_finished
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
-from holdfast.profiles.model import Volume, Workload
+from holdfast.profiles.model import Volume, WorkloadSection
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.scenario import workloads
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.mounts import mount_point
 from holdfast.scenario.workloads import Pod, read_pod
+from holdfast.stores.store import store_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,7 +126,12 @@ def _lost(system: Installation, claims: Mapping[str, Json]) -> list[str]:
     shared = [f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1]
     few = [] if len(bodies) >= least else [f"{len(bodies)} members instead of {least}"]
     going = [name for name, body in claims.items() if name in names and "deletionTimestamp" in body["metadata"]]
-    return [*few, *system.database.not_persistent(), *shared, *(f"claim {name} is being removed" for name in going)]
+    return [
+        *few,
+        *store_of(system, DATABASE).not_persistent(),
+        *shared,
+        *(f"claim {name} is being removed" for name in going),
+    ]
 
 
 def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
@@ -152,7 +158,7 @@ def _users(system: Installation, word: str, claim: str, running: Sequence[Json])
     return found
 
 
-def _mounts(body: Json, part: Workload, volumes: Sequence[str]) -> list[str]:
+def _mounts(body: Json, part: WorkloadSection, volumes: Sequence[str]) -> list[str]:
     containers = [one for one in body["spec"]["containers"] if one["name"] == part.container]
     mounts = [mount for one in containers for mount in one.get("volumeMounts", [])]
     return [mount["mountPath"].rstrip("/") for mount in mounts if mount["name"] in volumes]

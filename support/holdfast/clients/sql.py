@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
-
-if TYPE_CHECKING:  # the observer is a higher layer
-    from holdfast.observer.observer import Observer
+from dataclasses import dataclass, field
+from typing import Any, Protocol
 
 Row = Mapping[str, Any]
 
@@ -40,10 +37,39 @@ def place_of(host: str, port: int) -> tuple[str, int]:
     return name, int(own or port)
 
 
+@dataclass(frozen=True, slots=True)
+class SqlAnswer:
+    """Rows, or why there are none. Numbers with fractions, moments and ids come as text."""
+
+    rows: Sequence[Sequence[Any]] = ()
+    columns: Sequence[str] = ()
+    error: str = ""
+    sqlstate: str = ""
+    duration: float = field(default=0.0, compare=False)  # seconds
+
+
+class SqlObserver(Protocol):
+    """What runs a statement inside the cluster."""
+
+    def ask_sql(
+        self,
+        host: str,
+        port: int,
+        user: str,
+        password: str,
+        database: str,
+        statement: str,
+        params: Sequence[Any] = (),
+        *,
+        tls: Mapping[str, str] | None = None,
+        within: float = 5.0,
+    ) -> SqlAnswer: ...
+
+
 class SqlClient:
     """Queries as one account, each on a new connection so that an old one hides nothing."""
 
-    def __init__(self, observer: Observer, account: Account, port: int = 5432) -> None:
+    def __init__(self, observer: SqlObserver, account: Account, port: int = 5432) -> None:
         self._observer, self._account, self._port = observer, account, port
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:

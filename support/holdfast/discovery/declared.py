@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from holdfast.discovery.discover import described
+from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.ways import missed
 from holdfast.discovery.workload import Found, workloads
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.profiles import Profile
-from holdfast.profiles.stores import KINDS, StoreSection
+from holdfast.profiles.stores import StoreSection
 
 
 def declared_in(around: Namespace, profile: Profile) -> dict[str, list[Finding]]:

@@ -15,12 +15,12 @@ import yaml
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery import web
 from holdfast.discovery.hints import hint, pattern
+from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.namespace import Namespace, read
 from holdfast.discovery.uses import with_uses
-from holdfast.discovery.workload import Found, Workload, program_of, workloads
+from holdfast.discovery.workload import DeclaredWorkload, Found, program_of, workloads
 from holdfast.findings.finding import listing
 from holdfast.kube import ApiError, Cluster, NotFound
-from holdfast.profiles.stores import KINDS
 
 _SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
 _HEAD = "# Written by `holdfast discover`. Change what is wrong. Every key: profile-reference.md in the manual."
@@ -105,7 +105,7 @@ def save(text: str, file: Path) -> None:
         raise Refusal(sentence, "Name another file with --output.", ExitCode.USAGE) from error
 
 
-def described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
+def described(around: Namespace, everything: Sequence[DeclaredWorkload]) -> list[Found]:
     """Stores, then websites and other workloads. A duplicate name is made longer: a profile has each once."""
     stores: list[tuple[str, Found]] = [
         (kind.section.noun, one) for kind in KINDS.values() for one in kind.discover(around, everything)
@@ -126,7 +126,7 @@ def described(around: Namespace, everything: Sequence[Workload]) -> list[Found]:
     return [*behind, *with_uses(named[: len(sites)], [one for one in behind if one.section], everything)]
 
 
-def _other_store(one: Workload) -> str:
+def _other_store(one: DeclaredWorkload) -> str:
     """What it is, if it is a store or a broker for which no plugin is installed."""
     container = one.containers[0]
     image, aside = program_of(container).split()[0], pattern("web.no_pages").search

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from holdfast.discovery.haproxy import bound_ports
 from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.upstreams import hosts_in, is_elsewhere, is_for_reads, leads_to, service_at
-from holdfast.discovery.workload import Workload, nearest, program_of
+from holdfast.discovery.workload import DeclaredWorkload, nearest, program_of
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
@@ -19,7 +19,7 @@ from holdfast.kube import Json
 class Proxy:
     """One that has a Service."""
 
-    workload: Workload
+    workload: DeclaredWorkload
     program: str
     service: str
     port: int  # of the Service
@@ -45,7 +45,7 @@ class Proxy:
         return [rules.SINGLE_PROXY.found(alone, endangered)] if self.workload.size == 1 else []
 
 
-def proxies_in(one: Workload, ports: Collection[int], kind: str) -> list[Proxy]:
+def proxies_in(one: DeclaredWorkload, ports: Collection[int], kind: str) -> list[Proxy]:
     """Its Services and their ports that lead to a store whose members have one of these ports.
 
     `kind`: the section of the hints, whose `poolers` serve this kind of store alone, unlike `any.proxies`.
@@ -72,7 +72,7 @@ def proxies_in(one: Workload, ports: Collection[int], kind: str) -> list[Proxy]:
     return found
 
 
-def _files(one: Workload) -> list[str]:
+def _files(one: DeclaredWorkload) -> list[str]:
     """Wherever a configuration may stand: a command or a variable may hold one, too."""
     own, *early = map(one.sources, (one.containers[0], *one.template.get("initContainers", [])))
     return [*(text for its in (*early, own) for text in its.each_file()), *own.settings.values(), own.command]
@@ -90,19 +90,19 @@ def _is_for_pages(port: Json, target: int) -> bool:
     return bool(pattern("web.pages").search(port.get("name", ""))) or not usual.isdisjoint((port["port"], target))
 
 
-def pooler_ports(one: Workload, poolers: str) -> list[int]:
+def pooler_ports(one: DeclaredWorkload, poolers: str) -> list[int]:
     """The ports of poolers that run beside a store's server. `poolers`: the hint that names them, if there is one."""
     beside = (its for its in one.containers if poolers and named_in(poolers, program_of(its)))
     helpers = (its for its in beside if "exporter" not in program_of(its))
     return [its["ports"][0]["containerPort"] for its in helpers if its.get("ports")]
 
 
-def by_store(proxies: Sequence[Proxy], stores: Sequence[Workload]) -> Mapping[Workload, list[Proxy]]:
+def by_store(proxies: Sequence[Proxy], stores: Sequence[DeclaredWorkload]) -> Mapping[DeclaredWorkload, list[Proxy]]:
     """Each belongs to the store to which it passes on, or with which it shares most, or to the only one.
 
     One that passes on to another namespace, or out of the cluster, belongs to none.
     """
-    found: dict[Workload, list[Proxy]] = {one: [] for one in stores}
+    found: dict[DeclaredWorkload, list[Proxy]] = {one: [] for one in stores}
     for proxy in proxies:
         behind = [one for one in stores if any(leads_to(host, one) for host in proxy.hosts)]
         elsewhere = not behind and any(is_elsewhere(host, proxy.workload.around) for host in proxy.hosts)

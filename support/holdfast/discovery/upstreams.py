@@ -8,7 +8,7 @@ from collections.abc import Collection
 from holdfast.base.hosts import is_address
 from holdfast.discovery.hints import pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Workload
+from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.kube import Json
 
 _HOST = r"([a-z0-9][a-z0-9.-]*+)(?![\w$])"
@@ -35,7 +35,7 @@ def is_elsewhere(host: str, around: Namespace) -> bool:
     return "." in host and not is_address(host) and around.name not in host.split(".")[1:3]
 
 
-def leads_to(host: str, store: Workload) -> bool:
+def leads_to(host: str, store: DeclaredWorkload) -> bool:
     """Whether it is a Service of this store. One that a manager fills in is named as a label of the members is."""
     if not (service := service_at(host, store.around)):
         return False

@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import cache
 
 from holdfast.discovery.sources import Sources
-from holdfast.discovery.workload import Found, Workload
+from holdfast.discovery.workload import DeclaredWorkload, Found
 
 _NAME = re.compile(r"(?<![\w.-])([a-z0-9][a-z0-9-]*+)((?:\.[a-z0-9-]+)*+)(?!://|[^\s/,]*@|\w|\s*=|:\s)(:\d)?")
 # What stands before a host: the beginning of a URL, or a word such as host= or --server.
@@ -18,9 +18,9 @@ _NO_HOST = re.compile(r"(USER(NAME)?|(?<!HOST)NAME|DB|DATABASE|ENGINE|TYPE|DRIVE
 _WHY = "their Services or Secrets are named in the settings of its pods; WB-111 crashes each"
 
 
-def with_uses(found: Sequence[Found], stores: Sequence[Found], everything: Sequence[Workload]) -> list[Found]:
+def with_uses(found: Sequence[Found], stores: Sequence[Found], everything: Sequence[DeclaredWorkload]) -> list[Found]:
     """The same entries, websites with the stores that they seem to depend on."""
-    behind: dict[str, list[Workload]] = {}
+    behind: dict[str, list[DeclaredWorkload]] = {}
     for one in everything:
         for service in one.services:
             behind.setdefault(service["metadata"]["name"], []).append(one)
@@ -67,7 +67,7 @@ def _hosts(text: str, alone: set[str], namespace: str) -> Iterator[str]:
             yield name
 
 
-def named_by(one: Workload) -> set[str]:
+def named_by(one: DeclaredWorkload) -> set[str]:
     """Hosts of its own namespace, and Secrets."""
     found = set[str]()
     for container in one.containers:

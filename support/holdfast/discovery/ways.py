@@ -10,7 +10,7 @@ from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.proxies import pooler_ports
 from holdfast.discovery.upstreams import is_for_reads
 from holdfast.discovery.uses import named_by
-from holdfast.discovery.workload import Found, Workload
+from holdfast.discovery.workload import DeclaredWorkload, Found
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
@@ -24,7 +24,7 @@ _WHY = "each is measured, and the slowest decides; leave out those that no appli
 class Mentions:
     """The Services that the workloads of a namespace name in their settings."""
 
-    def __init__(self, everything: Sequence[Workload]) -> None:
+    def __init__(self, everything: Sequence[DeclaredWorkload]) -> None:
         self._everything = everything
 
     @cached_property
@@ -41,7 +41,7 @@ class Mentions:
         return any(self._by_name.get(name, own) - own for name in services)
 
 
-def services_for_writes(one: Workload, port: int, *, fails_over: bool, poolers: str = "") -> list[str]:
+def services_for_writes(one: DeclaredWorkload, port: int, *, fails_over: bool, poolers: str = "") -> list[str]:
     """The Services that lead to the primary alone, as `writes_to` names them. `poolers`: see `pooler_ports`."""
     first = replace(one, others=()) if one.others and not fails_over else one
     if first.size == 1:
@@ -56,7 +56,7 @@ def services_for_writes(one: Workload, port: int, *, fails_over: bool, poolers: 
     return list(dict.fromkeys(words))
 
 
-def follows_a_label(one: Workload) -> bool:
+def follows_a_label(one: DeclaredWorkload) -> bool:
     """Whether a Service selects one of its pods by a label that is neither in their template nor a pod's name."""
     return one.size > 1 and not one.others and not all(map(_is_pinned, _to_one_pod(one, fails_over=True)))
 
@@ -100,13 +100,13 @@ def _by(title: str) -> str:
     return title if title.startswith("through") else f"by {title}"
 
 
-def _word(service: Json, port: Json, one: Workload, usual: int) -> str:
+def _word(service: Json, port: Json, one: DeclaredWorkload, usual: int) -> str:
     """A headless Service translates no port."""
     number = one.target(port) if service["spec"].get("clusterIP") == "None" else port["port"]
     return f"{service['metadata']['name']}{'' if number == usual else f':{number}'}"
 
 
-def _is_shared(service: Json, one: Workload) -> bool:
+def _is_shared(service: Json, one: DeclaredWorkload) -> bool:
     """Whether it also selects the pods of another workload that listens on the same port."""
     own, targets = {pod["metadata"]["name"] for pod in one.pods}, set(map(one.target, service["spec"].get("ports", [])))
     selected = one.around.index("pods").selected({"matchLabels": service["spec"]["selector"]})
@@ -116,7 +116,7 @@ def _is_shared(service: Json, one: Workload) -> bool:
     return any(port["containerPort"] in targets for port in ports)
 
 
-def _to_one_pod(one: Workload, *, fails_over: bool) -> list[Json]:
+def _to_one_pod(one: DeclaredWorkload, *, fails_over: bool) -> list[Json]:
     """The Services that single out one pod, by its name or by a label that something moves.
 
     Where each pod has its own, they announce the members: the first pod's is for writes only if that always leads.

@@ -11,7 +11,7 @@ from pydantic import ValidationError
 from holdfast.base.hosts import bracketed, is_address
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged
+from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged
 from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.kube.balancers import in_front, short_cut, skip
@@ -40,9 +40,9 @@ class _Site:
     skipped: str = ""  # completes "requests from inside the cluster ...", where they do not pass a load balancer
 
 
-def websites(around: Namespace, programs: Sequence[Workload]) -> Iterator[Found]:
+def websites(around: Namespace, programs: Sequence[DeclaredWorkload]) -> Iterator[Found]:
     """Each website, then the workloads that serve one or speak gRPC."""
-    serving: dict[str, list[Workload]] = {}
+    serving: dict[str, list[DeclaredWorkload]] = {}
     for one in programs:
         for service in one.services:
             serving.setdefault(service["metadata"]["name"], []).append(one)
@@ -80,7 +80,7 @@ def _website(site: _Site, names: Sequence[str], server: Mapping[str, Any]) -> Fo
     return Found("web", site.name, what, {**entry, "workloads": list(names)}, site.risks, unseen, comments)
 
 
-def _routed(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
+def _routed(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
     """A site for each backend of each host: a page tells only of the workload to which it is routed."""
     services, paths = around.index("services").by_name, dict[tuple[str, str], list[Route]]()
 
@@ -127,7 +127,7 @@ def _public(route: Route) -> dict[str, str]:
     return {"url": url} | ({"address": bracketed(route.address) + port} if route.host and route.address else {})
 
 
-def _balanced(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
+def _balanced(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
     """Services with a load balancer, other than that of the routes' own controller."""
     taken = {word for one in around.routes for word in (one.address, one.service)}
     for service, port in _with_pages(around, serving):
@@ -141,9 +141,9 @@ def _balanced(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> I
             )
 
 
-def _inside(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[_Site]:
+def _inside(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[_Site]:
     """Websites that only a Service exposes; one for each workload."""
-    asked: set[Workload] = set()
+    asked: set[DeclaredWorkload] = set()
     for service, port in _with_pages(around, serving):
         name = service["metadata"]["name"]
         if not asked.issuperset(behind := serving[name]):
@@ -151,7 +151,7 @@ def _inside(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Ite
             yield _Site(f"{name if behind[1:] else behind[0].name} site", _inner(service, port), [(service, port)])
 
 
-def _with_pages(around: Namespace, serving: Mapping[str, Sequence[Workload]]) -> Iterator[Port]:
+def _with_pages(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]) -> Iterator[Port]:
     """The first such port of each Service; those with the most workloads first, headless ones last."""
     services = [one for one in around.all("services") if one["metadata"]["name"] in serving]
     for service in sorted(services, key=lambda one: (_is_headless(one), -len(serving[one["metadata"]["name"]]))):
@@ -180,13 +180,13 @@ def _port(service: Json, route: Route) -> Json:
     return next(found, ports[0])
 
 
-def _said(one: Workload, port: Json) -> str:
+def _said(one: DeclaredWorkload, port: Json) -> str:
     """What the Service and the container call a port."""
     own = [its for part in one.containers for its in part.get("ports", []) if its["containerPort"] == one.target(port)]
     return " ".join(filter(None, (port.get("appProtocol"), *(its.get("name") for its in (port, *own)))))
 
 
-def _has_pages(one: Workload, port: Json) -> bool:
+def _has_pages(one: DeclaredWorkload, port: Json) -> bool:
     said = _said(one, port)
     if pattern("web.no_pages").search(said) or _is_grpc(one, port):
         return False
@@ -194,16 +194,16 @@ def _has_pages(one: Workload, port: Json) -> bool:
     return usual or any(map(pattern("web.pages").search, said.split()))
 
 
-def _is_grpc(one: Workload, port: Json) -> bool:
+def _is_grpc(one: DeclaredWorkload, port: Json) -> bool:
     return "grpc" in _said(one, port) or one.target(port) == _grpc_probe(one)
 
 
-def _grpc_probe(one: Workload) -> int:
+def _grpc_probe(one: DeclaredWorkload) -> int:
     probes = (part.get(kind, {}) for part in one.containers for kind in ("readinessProbe", "livenessProbe"))
     return next((int(probe["grpc"]["port"]) for probe in probes if "grpc" in probe), 0)
 
 
-def _health(one: Workload, port: int) -> tuple[str, int]:
+def _health(one: DeclaredWorkload, port: int) -> tuple[str, int]:
     """Path and port of a plain HTTP probe of the container that has this port; one on that port is preferred."""
     probes = [_container(one, port).get(kind, {}).get("httpGet") for kind in ("readinessProbe", "livenessProbe")]
     plain = [probe for probe in probes if probe and probe.get("scheme", "HTTP") == "HTTP"]
@@ -211,12 +211,12 @@ def _health(one: Workload, port: int) -> tuple[str, int]:
     return min(found, key=lambda probe: probe[1] != port, default=("", 0))
 
 
-def _container(one: Workload, port: int) -> Json:
+def _container(one: DeclaredWorkload, port: int) -> Json:
     has_it = (part for part in one.containers if any(its["containerPort"] == port for its in part.get("ports", [])))
     return next(has_it, one.containers[0])
 
 
-def _serving(one: Workload, ports: Sequence[Port]) -> Found:
+def _serving(one: DeclaredWorkload, ports: Sequence[Port]) -> Found:
     port = one.target(ports[0][1])
     container, (health, health_port) = _container(one, port), _health(one, port)
     services = list({service["metadata"]["name"]: service for service, _ in ports}.values())
@@ -242,7 +242,7 @@ def _serving(one: Workload, ports: Sequence[Port]) -> Found:
     return Found("workloads", one.name, _what(one), entry, risks, (), comments, [one], one.shut_out(port))
 
 
-def _speaking_grpc(one: Workload) -> Found | None:
+def _speaking_grpc(one: DeclaredWorkload) -> Found | None:
     ports = [(service, port) for service in one.balanced for port in service["spec"].get("ports", [])]
     for service, port in (pair for pair in ports if _is_grpc(one, pair[1])):
         number = one.target(port)
@@ -257,12 +257,12 @@ def _speaking_grpc(one: Workload) -> Found | None:
     return None
 
 
-def _what(one: Workload) -> str:
+def _what(one: DeclaredWorkload) -> str:
     kind = f"{len(one.parts)} {one.kind}s" if one.others else f"a {one.kind}"
     return f"{kind} with {one.size} replica{'s' if one.size > 1 else ''}"
 
 
-def _autoscaler(one: Workload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
+def _autoscaler(one: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str], Sequence[str]]:
     """The workload's HPA as profile keys, comments on them, and the risk of missing metrics."""
     for body in one.around.all("horizontalpodautoscalers"):
         spec, aim = body["spec"], body["spec"]["scaleTargetRef"]

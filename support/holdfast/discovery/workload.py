@@ -36,7 +36,7 @@ class Found:
     risks: Sequence[str] = ()  # findings, or plain texts
     unseen: Sequence[str] = ()  # what cannot be checked without a run or a password
     comments: Mapping[str, str] = field(default_factory=dict)  # entry key -> YAML comment
-    covers: Sequence[Workload] = ()  # the workloads that it accounts for, its poolers among them
+    covers: Sequence[DeclaredWorkload] = ()  # the workloads that it accounts for, its poolers among them
     shut_out: Sequence[str] = ()  # NetworkPolicies that keep the observer out, each with the remedy
     ways: Sequence[str] = ()  # of a store: every way in, as `writes_to` names it
 
@@ -57,16 +57,16 @@ class PromisesAtRisk:
 
 
 @dataclass(frozen=True, eq=False)
-class Workload:
+class DeclaredWorkload:
     """A Deployment, StatefulSet or DaemonSet, or what an operator runs in their place."""
 
     around: Namespace
     kind: str
     body: Json
-    others: Sequence[Workload] = ()  # of its kind, which are one with it: further members, or versions
+    others: Sequence[DeclaredWorkload] = ()  # of its kind, which are one with it: further members, or versions
 
     @property
-    def parts(self) -> list[Workload]:
+    def parts(self) -> list[DeclaredWorkload]:
         return [self, *self.others]
 
     @property
@@ -236,7 +236,7 @@ class Workload:
         found = [self.sources(container).credential(names), *(one for one in early if "/" in one[0])]
         return next((one for one in found if one[0]), ("", ""))
 
-    def kinship(self, other: Workload) -> int:
+    def kinship(self, other: DeclaredWorkload) -> int:
         """How much speaks for both belonging to one installation: owner, name, labels, or that it names the other."""
         shared = [
             key for key, _ in self.labels.items() & other.labels.items() if pattern("any.release_labels").fullmatch(key)
@@ -322,13 +322,13 @@ class Workload:
         return bool(mounted & (claimed | lasting))
 
 
-def workloads(around: Namespace) -> list[Workload]:
+def workloads(around: Namespace) -> list[DeclaredWorkload]:
     """Every workload in the namespace with at least one replica."""
-    found = [Workload(around, kind, body) for plural, kind in _KINDS.items() for body in around.all(plural)]
+    found = [DeclaredWorkload(around, kind, body) for plural, kind in _KINDS.items() for body in around.all(plural)]
     return [one for one in (*found, *_of_other_owners(around)) if one.size]
 
 
-def _of_other_owners(around: Namespace) -> Iterator[Workload]:
+def _of_other_owners(around: Namespace) -> Iterator[DeclaredWorkload]:
     """Custom resources that own ReplicaSets or pods, each as if it were a Deployment."""
     owned: dict[tuple[str, str], list[Json]] = {}
     for body in (*around.all("replicasets"), *filter(_lives, around.all("pods"))):
@@ -343,17 +343,17 @@ def _of_other_owners(around: Namespace) -> Iterator[Workload]:
         template = {"metadata": {"labels": labels}, "spec": first["spec"]}
         size = sum(one["replicas"] for one in sets) if sets else len(bodies)
         spec = {"replicas": size, "selector": selector, "template": template}
-        yield Workload(around, kind, {"metadata": {"name": name}, "spec": spec})
+        yield DeclaredWorkload(around, kind, {"metadata": {"name": name}, "spec": spec})
 
 
-def merged(several: Sequence[Workload]) -> Workload:
+def merged(several: Sequence[DeclaredWorkload]) -> DeclaredWorkload:
     """As one; those of another kind than the first, which a profile cannot name beside it, are left out."""
     first = several[0]
     others = [one for one in several[1:] if one.kind == first.kind in ("Deployment", "StatefulSet")]
     return replace(first, others=others) if others else first
 
 
-def nearest(one: Workload, candidates: Sequence[Workload]) -> Workload | None:
+def nearest(one: DeclaredWorkload, candidates: Sequence[DeclaredWorkload]) -> DeclaredWorkload | None:
     """The one to which it belongs, if anything says so or there is no other."""
     best = max(candidates, key=one.kinship, default=None)
     return best if best and (len(candidates) == 1 or one.kinship(best)) else None

@@ -14,7 +14,15 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission, lacking
-from holdfast.kube.workloads import Workload, claims_of, crash_looping, instances, is_finished, is_ready, is_schedulable
+from holdfast.kube.workloads import (
+    PodOwners,
+    claims_of,
+    crash_looping,
+    instances,
+    is_finished,
+    is_ready,
+    is_schedulable,
+)
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.differences import Allow
 
@@ -51,7 +59,7 @@ class Guards:
     fingerprint: str = ""  # uid of the namespace kube-system; empty: any cluster
     opt_in: str = "holdfast.dev/faults=allowed"
     system: str = ""  # the only namespace that may be hit; empty: any with the opt-in label
-    parts: Mapping[str, Workload] = field(default_factory=dict)  # the workloads whose pods may be hit
+    parts: Mapping[str, PodOwners] = field(default_factory=dict)  # the workloads whose pods may be hit
     destructive: bool = True  # whether a whole workload or a node may be taken down
     watched: bool = False  # whether the janitor and the run's Lease are required
     allow: Allow = field(default_factory=Allow, kw_only=True)

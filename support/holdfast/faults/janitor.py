@@ -16,14 +16,14 @@ from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 from holdfast.observer.instances import Instance
 from holdfast.observer.placement import CONTROL_PLANE, Placement
 from holdfast.observer.rollout import NoRoom, await_ready
-from holdfast.observer.workload import Workload
+from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles.observer import Source
 
 _HERE = Path(__file__).parent
 ROLE_NAME = "holdfast-janitor"
 _POLL_FAILED = "could not look: "  # as the agent logs it
 _PACKAGES = ("websocket-client",)  # runs commands in containers
-WORKLOAD = Workload("deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent", _PACKAGES)
+WORKLOAD = OwnWorkload("deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent", _PACKAGES)
 
 
 def ensure(

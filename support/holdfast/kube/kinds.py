@@ -10,7 +10,7 @@ Json = dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class ResourceKind:
     """Where objects of one kind are found in the API."""
 
     api: str  # "v1" or "<group>/<version>"
@@ -42,65 +42,65 @@ class Kind:
 _CLUSTER_WIDE = False
 
 # The key is the word that callers use: the plural, or another word where two groups share a plural.
-_KINDS: dict[str, Kind] = {
-    "pods": Kind("v1", "Pod", "pods"),
-    "services": Kind("v1", "Service", "services"),
-    "endpoints": Kind("v1", "Endpoints", "endpoints"),
-    "configmaps": Kind("v1", "ConfigMap", "configmaps"),
-    "secrets": Kind("v1", "Secret", "secrets"),
-    "events": Kind("v1", "Event", "events"),
-    "serviceaccounts": Kind("v1", "ServiceAccount", "serviceaccounts"),
-    "persistentvolumeclaims": Kind("v1", "PersistentVolumeClaim", "persistentvolumeclaims"),
-    "resourcequotas": Kind("v1", "ResourceQuota", "resourcequotas"),
-    "limitranges": Kind("v1", "LimitRange", "limitranges"),
-    "nodes": Kind("v1", "Node", "nodes", _CLUSTER_WIDE),
-    "namespaces": Kind("v1", "Namespace", "namespaces", _CLUSTER_WIDE),
-    "persistentvolumes": Kind("v1", "PersistentVolume", "persistentvolumes", _CLUSTER_WIDE),
-    "deployments": Kind("apps/v1", "Deployment", "deployments"),
-    "statefulsets": Kind("apps/v1", "StatefulSet", "statefulsets"),
-    "daemonsets": Kind("apps/v1", "DaemonSet", "daemonsets"),
-    "replicasets": Kind("apps/v1", "ReplicaSet", "replicasets"),
-    "controllerrevisions": Kind("apps/v1", "ControllerRevision", "controllerrevisions"),
-    "jobs": Kind("batch/v1", "Job", "jobs"),
-    "cronjobs": Kind("batch/v1", "CronJob", "cronjobs"),
-    "horizontalpodautoscalers": Kind("autoscaling/v2", "HorizontalPodAutoscaler", "horizontalpodautoscalers"),
-    "poddisruptionbudgets": Kind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
-    "networkpolicies": Kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies"),
-    "ingresses": Kind("networking.k8s.io/v1", "Ingress", "ingresses"),
-    "ingressclasses": Kind("networking.k8s.io/v1", "IngressClass", "ingressclasses", _CLUSTER_WIDE),
-    "httproutes": Kind("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes"),
-    "gateways": Kind("gateway.networking.k8s.io/v1", "Gateway", "gateways"),
-    "ingressroutes": Kind("traefik.io/v1alpha1", "IngressRoute", "ingressroutes"),
-    "routes": Kind("route.openshift.io/v1", "Route", "routes"),
-    "leases": Kind("coordination.k8s.io/v1", "Lease", "leases"),
-    "endpointslices": Kind("discovery.k8s.io/v1", "EndpointSlice", "endpointslices"),
-    "roles": Kind("rbac.authorization.k8s.io/v1", "Role", "roles"),
-    "rolebindings": Kind("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
-    "clusterroles": Kind("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", _CLUSTER_WIDE),
-    "clusterrolebindings": Kind(
+_KINDS: dict[str, ResourceKind] = {
+    "pods": ResourceKind("v1", "Pod", "pods"),
+    "services": ResourceKind("v1", "Service", "services"),
+    "endpoints": ResourceKind("v1", "Endpoints", "endpoints"),
+    "configmaps": ResourceKind("v1", "ConfigMap", "configmaps"),
+    "secrets": ResourceKind("v1", "Secret", "secrets"),
+    "events": ResourceKind("v1", "Event", "events"),
+    "serviceaccounts": ResourceKind("v1", "ServiceAccount", "serviceaccounts"),
+    "persistentvolumeclaims": ResourceKind("v1", "PersistentVolumeClaim", "persistentvolumeclaims"),
+    "resourcequotas": ResourceKind("v1", "ResourceQuota", "resourcequotas"),
+    "limitranges": ResourceKind("v1", "LimitRange", "limitranges"),
+    "nodes": ResourceKind("v1", "Node", "nodes", _CLUSTER_WIDE),
+    "namespaces": ResourceKind("v1", "Namespace", "namespaces", _CLUSTER_WIDE),
+    "persistentvolumes": ResourceKind("v1", "PersistentVolume", "persistentvolumes", _CLUSTER_WIDE),
+    "deployments": ResourceKind("apps/v1", "Deployment", "deployments"),
+    "statefulsets": ResourceKind("apps/v1", "StatefulSet", "statefulsets"),
+    "daemonsets": ResourceKind("apps/v1", "DaemonSet", "daemonsets"),
+    "replicasets": ResourceKind("apps/v1", "ReplicaSet", "replicasets"),
+    "controllerrevisions": ResourceKind("apps/v1", "ControllerRevision", "controllerrevisions"),
+    "jobs": ResourceKind("batch/v1", "Job", "jobs"),
+    "cronjobs": ResourceKind("batch/v1", "CronJob", "cronjobs"),
+    "horizontalpodautoscalers": ResourceKind("autoscaling/v2", "HorizontalPodAutoscaler", "horizontalpodautoscalers"),
+    "poddisruptionbudgets": ResourceKind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
+    "networkpolicies": ResourceKind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies"),
+    "ingresses": ResourceKind("networking.k8s.io/v1", "Ingress", "ingresses"),
+    "ingressclasses": ResourceKind("networking.k8s.io/v1", "IngressClass", "ingressclasses", _CLUSTER_WIDE),
+    "httproutes": ResourceKind("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes"),
+    "gateways": ResourceKind("gateway.networking.k8s.io/v1", "Gateway", "gateways"),
+    "ingressroutes": ResourceKind("traefik.io/v1alpha1", "IngressRoute", "ingressroutes"),
+    "routes": ResourceKind("route.openshift.io/v1", "Route", "routes"),
+    "leases": ResourceKind("coordination.k8s.io/v1", "Lease", "leases"),
+    "endpointslices": ResourceKind("discovery.k8s.io/v1", "EndpointSlice", "endpointslices"),
+    "roles": ResourceKind("rbac.authorization.k8s.io/v1", "Role", "roles"),
+    "rolebindings": ResourceKind("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
+    "clusterroles": ResourceKind("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles", _CLUSTER_WIDE),
+    "clusterrolebindings": ResourceKind(
         "rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "clusterrolebindings", _CLUSTER_WIDE
     ),
-    "storageclasses": Kind("storage.k8s.io/v1", "StorageClass", "storageclasses", _CLUSTER_WIDE),
-    "priorityclasses": Kind("scheduling.k8s.io/v1", "PriorityClass", "priorityclasses", _CLUSTER_WIDE),
-    "apiservices": Kind("apiregistration.k8s.io/v1", "APIService", "apiservices", _CLUSTER_WIDE),
-    "customresourcedefinitions": Kind(
+    "storageclasses": ResourceKind("storage.k8s.io/v1", "StorageClass", "storageclasses", _CLUSTER_WIDE),
+    "priorityclasses": ResourceKind("scheduling.k8s.io/v1", "PriorityClass", "priorityclasses", _CLUSTER_WIDE),
+    "apiservices": ResourceKind("apiregistration.k8s.io/v1", "APIService", "apiservices", _CLUSTER_WIDE),
+    "customresourcedefinitions": ResourceKind(
         "apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions", _CLUSTER_WIDE
     ),
-    "selfsubjectaccessreviews": Kind(
+    "selfsubjectaccessreviews": ResourceKind(
         "authorization.k8s.io/v1", "SelfSubjectAccessReview", "selfsubjectaccessreviews", _CLUSTER_WIDE
     ),
-    "podmetrics": Kind("metrics.k8s.io/v1beta1", "PodMetrics", "pods"),
-    "nodemetrics": Kind("metrics.k8s.io/v1beta1", "NodeMetrics", "nodes", _CLUSTER_WIDE),
-    "*": Kind("*/*", "", "*", _CLUSTER_WIDE),  # every kind of every group, as a rule of RBAC writes it
+    "podmetrics": ResourceKind("metrics.k8s.io/v1beta1", "PodMetrics", "pods"),
+    "nodemetrics": ResourceKind("metrics.k8s.io/v1beta1", "NodeMetrics", "nodes", _CLUSTER_WIDE),
+    "*": ResourceKind("*/*", "", "*", _CLUSTER_WIDE),  # every kind of every group, as a rule of RBAC writes it
 }
 
 
-def register(kind: Kind) -> None:
+def register(kind: ResourceKind) -> None:
     """Makes a custom resource known by its plural."""
     _KINDS[kind.plural] = kind
 
 
-def kind_of(word: str) -> Kind:
+def kind_of(word: str) -> ResourceKind:
     """The kind behind a lower-case plural such as "pods"; "<group>/<version>/<plural>" names one that is not listed."""
     known = _KINDS.get(word)
     if known:
@@ -108,14 +108,14 @@ def kind_of(word: str) -> Kind:
     api, _, plural = word.rpartition("/")
     if not api:
         raise ValueError(f'unknown kind "{word}"; write "<group>/<version>/<plural>" for a kind that is not listed')
-    return Kind(api, "", plural)
+    return ResourceKind(api, "", plural)
 
 
-def kind_of_object(body: Json) -> Kind:
+def kind_of_object(body: Json) -> ResourceKind:
     """The kind of an object with `apiVersion` and `kind`; one that is not listed has the plural + s."""
     api, name = str(body["apiVersion"]), str(body["kind"])
     for known in _KINDS.values():
         if known.api == api and known.name == name:
             return known
     namespaced = bool(body.get("metadata", {}).get("namespace"))
-    return Kind(api, name, name.lower() + "s", namespaced)
+    return ResourceKind(api, name, name.lower() + "s", namespaced)

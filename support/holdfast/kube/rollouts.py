@@ -9,7 +9,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 from holdfast.kube.kinds import Json
 from holdfast.kube.rbac import Permission, lacking
-from holdfast.kube.workloads import Workload, desired_of, objects_of
+from holdfast.kube.workloads import PodOwners, desired_of, objects_of
 
 _DEFAULT = "25%"  # of both maxSurge and maxUnavailable
 
@@ -40,7 +40,7 @@ def _gap_in_place(rolling: Json, replicas: int) -> str:
     )
 
 
-def why_not_released(cluster: Cluster, namespace: str, workload: Workload) -> str:
+def why_not_released(cluster: Cluster, namespace: str, workload: PodOwners) -> str:
     """Why a change of its template would not replace its pods, or may not be made; empty when it would."""
     if workload.kind == "Deployment":
         return ""

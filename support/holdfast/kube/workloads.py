@@ -20,7 +20,7 @@ _SHORT = 200  # characters of a reason told by Kubernetes; its first sentence sa
 _STEADY = timedelta(minutes=10)
 
 
-class Workload(Protocol):
+class PodOwners(Protocol):
     """One or more Deployments, StatefulSets or DaemonSets, or another owner of pods, as a profile names them."""
 
     @property
@@ -44,7 +44,7 @@ class Workload(Protocol):
         """The labels of its pods as kubectl takes them; only the API server reads this."""
 
 
-def instances(cluster: Cluster, namespace: str, workload: Workload) -> list[Json]:
+def instances(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Json]:
     """The unfinished pods that a workload owns, including terminating ones."""
     pods = cluster.list("pods", namespace, workload.selector)
     sets = replica_sets(cluster, namespace, workload) if workload.kind == "Deployment" or workload.owner else []
@@ -52,7 +52,7 @@ def instances(cluster: Cluster, namespace: str, workload: Workload) -> list[Json
     return [*through, *_owned(pods, workload.kind, workload.names)]
 
 
-def objects_of(cluster: Cluster, namespace: str, workload: Workload) -> list[Json]:
+def objects_of(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Json]:
     """The objects that have its pod template and its replicas. Raises NotFound.
 
     Of an unknown kind those are its ReplicaSets, the newest first, or a stand-in that is made from its pods.
@@ -73,7 +73,7 @@ def desired_of(body: Json) -> int:
     return int(spec.get("replicas", spec.get("instances", on_nodes)))
 
 
-def replica_sets(cluster: Cluster, namespace: str, deployment: Workload) -> list[Json]:
+def replica_sets(cluster: Cluster, namespace: str, deployment: PodOwners) -> list[Json]:
     """The ReplicaSets through which a Deployment owns its pods, one for each revision."""
     labels = "" if deployment.owner else deployment.selector  # another controller need not label them like its pods
     return _owned(cluster.list("replicasets", namespace, labels), deployment.kind, deployment.names)

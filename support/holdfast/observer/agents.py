@@ -15,7 +15,7 @@ from holdfast.observer.install import NAMESPACE, OLD_OBSERVER, CannotRun, NotIns
 from holdfast.observer.instances import DAEMONSETS, Instance, nodes_of
 from holdfast.observer.placement import Placement
 from holdfast.observer.rollout import NoRoom, await_ready
-from holdfast.observer.workload import Workload
+from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 
@@ -23,7 +23,7 @@ _HERE = Path(__file__).parent
 # Pure Python: the image has the C library that the first one needs.
 _PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe", "python-jsonpath")
 _ROUNDS = 3  # of choosing other nodes, while all that were chosen are full
-WORKLOAD = Workload(
+WORKLOAD = OwnWorkload(
     DAEMONSETS, "observer", _HERE / "manifests/observer.yaml", _HERE / "agent", _PACKAGES, "probe.py", in_mesh=True
 )
 

@@ -8,12 +8,13 @@ import math
 import secrets
 import time
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Call
+from holdfast.clients.sql import SqlAnswer
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, CutShort
@@ -60,17 +61,6 @@ class HttpAnswer:
             return json.loads(self.text)
         except ValueError:
             return None
-
-
-@dataclass(frozen=True, slots=True)
-class SqlAnswer:
-    """Rows, or why there are none. Numbers with fractions, moments and ids come as text."""
-
-    rows: Sequence[Sequence[Any]] = ()
-    columns: Sequence[str] = ()
-    error: str = ""
-    sqlstate: str = ""
-    duration: float = field(default=0.0, compare=False)  # seconds
 
 
 class Observer:

@@ -37,7 +37,7 @@ class NoRoom(NotInstalled):
 
 
 @dataclass(frozen=True, slots=True)
-class Rollout:
+class AgentRollout:
     """The pods of a workload at one moment, by their nodes."""
 
     pods: Mapping[str, Json]
@@ -52,13 +52,13 @@ class Rollout:
 
 def await_ready(
     instance: Instance, role: str, within: float, nodes: Collection[str] = (_ANYWHERE,), *, hasty: bool = False
-) -> Rollout:
+) -> AgentRollout:
     """Waits until a pod is Ready on each of these nodes on which one can be.
 
     Raises NotInstalled if none is; if `hasty`, as soon as it is clear that no node is starting one.
     """
 
-    def observe(deadline: Deadline) -> Rollout:
+    def observe(deadline: Deadline) -> AgentRollout:
         passed = within - deadline.left()
         rollout = _look(instance, role, nodes, passed)
         if rollout.ready:
@@ -78,7 +78,7 @@ def await_ready(
             raise NotInstalled(f"no node starts the suite's {role} (kubectl -n {NAMESPACE} get events)")
         return rollout
 
-    def complaints(rollout: Rollout) -> list[str]:
+    def complaints(rollout: AgentRollout) -> list[str]:
         return [str(rollout)] if rollout.awaited else []
 
     try:
@@ -95,7 +95,7 @@ def _body(instance: Instance) -> Json:
     return instance.cluster.get(instance.kind, instance.name, NAMESPACE)
 
 
-def _look(instance: Instance, role: str, nodes: Collection[str], passed: float) -> Rollout:
+def _look(instance: Instance, role: str, nodes: Collection[str], passed: float) -> AgentRollout:
     staying = [pod for pod in instance.pods() if "deletionTimestamp" not in pod["metadata"]]
     placed = {_place(instance, pod): pod for pod in sorted(staying, key=is_ready)}
     pods = {node: pod for node, pod in placed.items() if node in nodes}
@@ -105,7 +105,7 @@ def _look(instance: Instance, role: str, nodes: Collection[str], passed: float) 
     awaited = {*nodes} - ready - hopeless.keys()
     if awaited and instance.kind == DAEMONSETS:  # a node that is off, unreachable or removed starts no pod
         awaited &= {node["metadata"]["name"] for node in instance.cluster.list("nodes") if is_ready(node)}
-    return Rollout(pods, ready, hopeless, awaited)
+    return AgentRollout(pods, ready, hopeless, awaited)
 
 
 def _place(instance: Instance, pod: Json) -> str:

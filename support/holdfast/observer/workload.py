@@ -54,7 +54,7 @@ class Installing:
 
 
 @dataclass(frozen=True, slots=True)
-class Workload:
+class OwnWorkload:
     """One workload of the suite: a manifest that holds it last, and the code that is mounted into it."""
 
     kind: str  # lower-case plural: "daemonsets" or "deployments"

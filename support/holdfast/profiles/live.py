@@ -9,10 +9,10 @@ from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.meshes import own_containers
 from holdfast.kube.selectors import as_text, of_all
 from holdfast.kube.workloads import objects_of
-from holdfast.profiles.model import Profile, Workload
+from holdfast.profiles.model import Profile, WorkloadSection
 from holdfast.profiles.stores import KINDS, StoreSection
 
-Entry = TypeVar("Entry", bound=Workload)
+Entry = TypeVar("Entry", bound=WorkloadSection)
 
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # Selects nothing: an empty selector would mean every pod of the namespace.
@@ -44,7 +44,7 @@ def _complete(entry: Entry, cluster: Cluster, namespace: str) -> Entry:
     return entry.model_copy(update=changes)
 
 
-def _selector(entry: Workload, specs: Sequence[Json]) -> str:
+def _selector(entry: WorkloadSection, specs: Sequence[Json]) -> str:
     """It may match more than the entry's pods, which are known by their owners."""
     if not specs:
         return _NOBODY

@@ -12,6 +12,7 @@ from pydantic import BeforeValidator, Field, create_model
 
 from holdfast.profiles.differences import Allow, ChangedLimit, KnownDefect, Lacks
 from holdfast.profiles.observer import Source
+from holdfast.profiles.own import why_shut
 from holdfast.profiles.section import Plugged
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
 from holdfast.profiles.stop import StopCondition, each_named
@@ -20,7 +21,7 @@ from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web as Web
 from holdfast.profiles.workload import Autoscaler as Autoscaler
 from holdfast.profiles.workload import Volume as Volume
-from holdfast.profiles.workload import Workload as Workload
+from holdfast.profiles.workload import WorkloadSection as WorkloadSection
 
 _ABSENT = {
     "failover": "the profile names nothing that fails it over",
@@ -46,7 +47,7 @@ class Times(Section):
     """how long names are remembered"""
 
 
-class Cluster(Section):
+class ClusterSection(Section):
     """Where the system lives."""
 
     namespace: Namespace
@@ -128,11 +129,11 @@ class Profile(_Stores):
 
     promises: list[str]
     """the folders below features/ that this platform must keep, such as [web]; []: only your own features"""
-    cluster: Cluster
+    cluster: ClusterSection
     """where the system lives"""
     variables: dict[str, str] = {}
     """environment variable -> its default; with this key, `${NAME}` in a value stands for that variable"""
-    workloads: dict[str, Workload] = {}
+    workloads: dict[str, WorkloadSection] = {}
     """what runs there, by the name that the features use"""
     web: dict[str, Web] = {}
     """each website by its name"""
@@ -173,7 +174,7 @@ class Profile(_Stores):
         return {name: entry for key in KINDS for name, entry in getattr(self, key).items()}
 
     @property
-    def entries(self) -> Mapping[str, Workload]:
+    def entries(self) -> Mapping[str, WorkloadSection]:
         """Everything that has pods, by its name."""
         stores = self.stores
         companions = {word: one for name, store in stores.items() for word, one in store.companions(name).items()}
@@ -191,7 +192,7 @@ class Profile(_Stores):
         found: Mapping[str, Any] = getattr(self, word)
         return found
 
-    def entry(self, name: str) -> Workload:
+    def entry(self, name: str) -> WorkloadSection:
         """An entry by its name; ValueError with the known names otherwise."""
         if found := self.workloads.get(name) or self.entries.get(name):
             return found
@@ -226,8 +227,6 @@ class Profile(_Stores):
             return ""
         found: Any = self.section(section)
         if section == "own":
-            from holdfast.profiles.own import why_shut  # here, because the systems build on this module
-
             return "" if found.get(part) else why_shut(self.promises, part)
         if isinstance(found, dict):
             there = any(getattr(one, f"has_{part}", getattr(one, part or "name", True)) for one in found.values())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from holdfast.profiles.model import Section
+from holdfast.profiles.section import Section
 from holdfast.profiles.systems import SYSTEMS, systems_in
 
 

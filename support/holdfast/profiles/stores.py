@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import TYPE_CHECKING, ClassVar, Literal
+from collections.abc import Callable, Mapping
+from typing import ClassVar, Literal, Protocol
 
 from holdfast.base.plugins import Plugins
-from holdfast.profiles.workload import Workload
-
-if TYPE_CHECKING:
-    from holdfast.stores.store import Kind
-
-KINDS: Plugins[Kind] = Plugins("holdfast.stores", "holdfast.stores.*.kind:KIND")
+from holdfast.profiles.workload import WorkloadSection
 
 Noun = Literal["database", "cache"]  # what features call a store, whatever its technology
 DATABASE: Noun = "database"
@@ -19,7 +14,7 @@ CACHE: Noun = "cache"
 Rules = Mapping[str, Mapping[str, list[str]]]  # use -> verbs -> kinds, as in runner/rbac.yaml
 
 
-class Server(Workload):
+class Server(WorkloadSection):
     """The pods of a store, or of a companion that fails it over."""
 
     speaks: ClassVar[Literal["sql", "resp", "http"]] = "http"  # how a NetworkPolicy check greets its port
@@ -72,10 +67,21 @@ class StoreSection(Server):
         """Whether the primary can be asked to hand over."""
         return False
 
-    def companions(self, name: str) -> Mapping[str, Workload]:
+    def companions(self, name: str) -> Mapping[str, WorkloadSection]:
         """Further entries of the profile that belong to the store of this name."""
         return {f"{name} {word}": one for key, word in self.companion_keys.items() if (one := getattr(self, key))}
 
     def rbac(self) -> list[Rules]:
         """What a run needs in the store's namespace beyond the usual permissions."""
         return []
+
+
+class SectionKind(Protocol):
+    """What reading a profile or a namespace needs of a kind of store. `holdfast.stores.store.Kind` is the whole."""
+
+    title: str
+    section: type[StoreSection]
+    resources: Callable[[], Mapping[str, str]]
+
+
+KINDS: Plugins[SectionKind] = Plugins("holdfast.stores", "holdfast.stores.*.kind:KIND")

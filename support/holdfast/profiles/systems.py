@@ -6,15 +6,10 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from pkgutil import resolve_name
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import Any, TypeVar, cast
 
 from holdfast.base.plugins import Plugins
-from holdfast.profiles.model import Section
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Installation
-    from holdfast.scenario.victim import Victim
-    from holdfast.scenario.world import World
+from holdfast.profiles.section import Section
 
 T = TypeVar("T")
 # Parameter type -> its words, each with what the step receives; in a plain list a word stands for itself.
@@ -30,10 +25,10 @@ class System:
 
     name: str  # that of the entry point, and of its folder of features
     own: type[Section] = Section  # the schema of the profile key `own`
-    installation: Callable[[World], Installation] | str | None = None  # None: the generic one
+    installation: Callable[..., Any] | str | None = None  # makes its Installation of a World; None: the generic one
     words: Words | str = field(default_factory=dict)
     former_words: Mapping[str, Mapping[str, str]] | str = field(default_factory=dict)  # type -> old word -> today's
-    victims: Sequence[Victim] | str = ()
+    victims: Sequence[Any] | str = ()  # each a Victim
     types: Mapping[str, Callable[[str], object]] | str = field(default_factory=dict)  # for behave.register_type
     steps: Sequence[str | Path] = ()  # step files; a relative name is a glob in the folder of the shipped steps
     features: Path | None = None  # of another package: the folder that holds `<name>/` and `requirements/`

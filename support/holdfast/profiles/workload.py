@@ -66,7 +66,7 @@ class Operated:
     container: str
 
 
-class Workload(Section):
+class WorkloadSection(Section):
     """Pods of one kind. Selector and container are those of the workload itself unless they are named here."""
 
     deployment: str | list[str] = ""
@@ -123,7 +123,7 @@ class Workload(Section):
         return named
 
     @model_validator(mode="after")
-    def _can_be_found(self) -> Workload:
+    def _can_be_found(self) -> WorkloadSection:
         if sum(map(bool, (self.deployment, self.statefulset, self.daemonset, self.owner, self.operated))) != 1:
             raise ValueError("name one of deployment, statefulset, daemonset, owner")
         if len(self.names) > 1 and (self.volume or self.autoscaler):

@@ -15,7 +15,7 @@ from typing import Any
 
 from holdfast.base.locks import alone
 from holdfast.report.folders import reports_dir
-from holdfast.report.outages import Outage, length_of, read_failures
+from holdfast.report.outages import PublishedOutage, length_of, read_failures
 from holdfast.report.verdict import Result, read_results
 
 FILE = "outcomes.json"
@@ -32,8 +32,8 @@ class Outcome:
 
     run: int  # when the run began, in milliseconds since 1970
     promises: dict[str, str]  # id, or "" without any -> status
-    outage: Outage | None  # the one that a step has judged, else the longest; of the worst way in
-    ways: Mapping[str, Outage] = field(default_factory=dict)  # the same by way in, where there are several
+    outage: PublishedOutage | None  # the one that a step has judged, else the longest; of the worst way in
+    ways: Mapping[str, PublishedOutage] = field(default_factory=dict)  # the same by way in, where there are several
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,14 +116,14 @@ def _differences(before: Outcome, now: Outcome, result: Result, what: str) -> It
             yield Change(f"Shorter outage {lengths}", False, result, before.run)
 
 
-def _comparable(before: Outcome, now: Outcome) -> list[tuple[str, Outage, Outage]]:
+def _comparable(before: Outcome, now: Outcome) -> list[tuple[str, PublishedOutage, PublishedOutage]]:
     """Each way in with itself: a slow one that is measured for the first time has not become slower."""
     if before.ways or now.ways:
         return [(f"{way}: ", one, before.ways[way]) for way, one in now.ways.items() if way in before.ways]
     return [("", now.outage, before.outage)] if before.outage and now.outage else []
 
 
-def _is_longer(one: Outage, other: Outage) -> bool:
+def _is_longer(one: PublishedOutage, other: PublishedOutage) -> bool:
     """Only where the bounds leave no doubt."""
     return other.most is not None and one.least > max(_FACTOR * other.most, other.most + _SECONDS)
 
@@ -144,12 +144,12 @@ def _outcome(told: Mapping[str, Any]) -> Outcome:
     return Outcome(int(told["run"]), promises, _outage(told["outage"]) if valid else None, ways)
 
 
-def _outage(told: Mapping[str, float]) -> Outage:
-    return Outage("", float(told["least"]), None if told["most"] is None else float(told["most"]), None, 0)
+def _outage(told: Mapping[str, float]) -> PublishedOutage:
+    return PublishedOutage("", float(told["least"]), None if told["most"] is None else float(told["most"]), None, 0)
 
 
 def _write(file: Path, known: dict[str, list[Outcome]]) -> None:
-    def bounds(seen: Outage) -> dict[str, float | None]:
+    def bounds(seen: PublishedOutage) -> dict[str, float | None]:
         return {"least": seen.least, "most": seen.most}
 
     def plain(one: Outcome) -> dict[str, object]:

@@ -15,8 +15,8 @@ from itertools import groupby
 from holdfast.base.catalogue import Promise
 from holdfast.report.changes import Changes
 from holdfast.report.metrics import Answers, Use, Used
-from holdfast.report.outages import Failure, Outage, length_of
-from holdfast.report.verdict import LINE, WHOLE_RUN, Judged, Result, Verdict, tally
+from holdfast.report.outages import Failure, PublishedOutage, length_of
+from holdfast.report.verdict import LINE, WHOLE_RUN, Judged, Result, RunVerdict, tally
 
 _STYLE = """
 #first,#to-first{display:none}
@@ -83,7 +83,7 @@ class Issue:
 
 
 def render(
-    verdict: Verdict,
+    verdict: RunVerdict,
     promises: Mapping[str, Promise],
     failures: Sequence[Failure],
     answers: Sequence[Answers],
@@ -114,7 +114,7 @@ def render(
     )
 
 
-def headline(verdict: Verdict) -> str:
+def headline(verdict: RunVerdict) -> str:
     """The whole run in one sentence."""
     for state in ("broken", "not known"):
         if bad := [one.standing for one in verdict.judged if one.state == state]:
@@ -140,7 +140,7 @@ def _span(results: Sequence[Result]) -> tuple[int, int]:
     return min(one.start or one.stop for one in results), max(one.stop for one in results)
 
 
-def issues(verdict: Verdict, status: str) -> list[Issue]:
+def issues(verdict: RunVerdict, status: str) -> list[Issue]:
     """The results of this status as an owner counts them: what has one and the same reason is one issue."""
     found: dict[str, list[Result]] = {}
     for result in (*verdict.findings, *verdict.around):
@@ -181,7 +181,7 @@ def _kept_from(result: Result, promises: Mapping[str, Promise]) -> str:
     )
 
 
-def _changed(changes: Changes, verdict: Verdict) -> str:
+def _changed(changes: Changes, verdict: RunVerdict) -> str:
     rows = []
     for one in changes.found:
         whose = f"{one.result.subject}, " if len(verdict.subjects) > 1 else ""
@@ -252,7 +252,7 @@ def _table(heads: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return f'<div class="wide"><table><tr>{"".join(f"<th>{head}</th>" for head in heads)}</tr>{told}</table></div>'
 
 
-def promise_of(seen: Outage) -> str:
+def promise_of(seen: PublishedOutage) -> str:
     """How long they may be away, in words."""
     return "not judged by its length" if seen.promised is None else f"promised {seen.promised:g} s"
 
@@ -266,7 +266,7 @@ def _style(failure: Failure) -> str:
     return "open" if seen.most is None or seen.most > seen.promised else "good"
 
 
-def _advice(verdict: Verdict, failures: Sequence[Failure]) -> list[str]:
+def _advice(verdict: RunVerdict, failures: Sequence[Failure]) -> list[str]:
     """What is worth doing although, or because, a promise is not broken today."""
     found: dict[str, list[str]] = {}
     for one in failures:
@@ -284,7 +284,7 @@ def _advice(verdict: Verdict, failures: Sequence[Failure]) -> list[str]:
     return [*lines, f"{tally(missing)}: holdfast test"] if missing else lines
 
 
-def _promised(verdict: Verdict, promises: Mapping[str, Promise]) -> list[str]:
+def _promised(verdict: RunVerdict, promises: Mapping[str, Promise]) -> list[str]:
     """Every promise under its capability, for each subject; what is broken stands open."""
     parts = []
     for (subject, capability), group in groupby(

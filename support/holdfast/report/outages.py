@@ -20,7 +20,7 @@ _OBSERVED_ONCE = "When customers were not served"  # in results of 16cc32e4, whe
 
 
 @dataclass(frozen=True, slots=True)
-class Outage:
+class PublishedOutage:
     """The downtime after one fault on one way in, in seconds."""
 
     who: str  # the kind of traffic or its way in, such as "writes"
@@ -46,7 +46,7 @@ class Failure:
 
     what: str
     result: Result
-    outage: Outage
+    outage: PublishedOutage
 
     @property
     def named(self) -> str:
@@ -63,7 +63,7 @@ class Failure:
         return found
 
 
-def attach_observed(outages: Sequence[Outage]) -> None:
+def attach_observed(outages: Sequence[PublishedOutage]) -> None:
     """Attaches the outages that no step has attached to the running scenario."""
     if outages:
         attach_json(_OBSERVED, [asdict(one) for one in outages])
@@ -80,7 +80,7 @@ def failures_of(told: Mapping[str, Any], results: Path) -> list[Failure]:
     if result.message.startswith(STOPPED):
         return []
     what: list[str] = []
-    judged: list[tuple[str, Outage]] = []
+    judged: list[tuple[str, PublishedOutage]] = []
     keyword, words = "", str(told["name"])
     for step in (one for one in told.get("steps", ()) if one.get("status") != "skipped"):
         word, _, sentence = str(step["name"]).partition(" ")
@@ -89,7 +89,7 @@ def failures_of(told: Mapping[str, Any], results: Path) -> list[Failure]:
             sentence = re.sub("^this ", "a ", sentence)  # which one is told by a step that is not shown
             what = [sentence] if word == "When" else [*what, sentence]
             words = ", then ".join(what)
-        own = [Outage(**one) for one in read_attached(step, results, _NAME)]
+        own = [PublishedOutage(**one) for one in read_attached(step, results, _NAME)]
         if step.get("status") != "broken" or any(map(_is_undecided, own)):  # any other doubt is about the figure itself
             judged += [(words, one) for one in own]
     # Only a judging step checks its measurement: where anything is unknown, the other figures may be invalid.
@@ -98,16 +98,16 @@ def failures_of(told: Mapping[str, Any], results: Path) -> list[Failure]:
     return [Failure(words + _which(one), result, one) for words, one in (*_once(judged), *observed)]
 
 
-def _is_undecided(seen: Outage) -> bool:
+def _is_undecided(seen: PublishedOutage) -> bool:
     """Whether its limit lies between its bounds."""
     return seen.promised is not None and seen.least <= seen.promised < (inf if seen.most is None else seen.most)
 
 
-def _which(seen: Outage) -> str:
+def _which(seen: PublishedOutage) -> str:
     return " (another outage)" if seen.another else f" (after {seen.after})" if seen.after else ""
 
 
-def _once(judged: Sequence[tuple[str, Outage]]) -> list[tuple[str, Outage]]:
+def _once(judged: Sequence[tuple[str, PublishedOutage]]) -> list[tuple[str, PublishedOutage]]:
     """A step that counts from a later moment also tells the whole outage, which another step may have judged."""
     whole = {(words, one.who) for words, one in judged if one.promised is not None and not one.after}
     return [
@@ -115,15 +115,15 @@ def _once(judged: Sequence[tuple[str, Outage]]) -> list[tuple[str, Outage]]:
     ]
 
 
-def _observed(told: Mapping[str, Any], results: Path, judged: Sequence[Outage]) -> Iterator[Outage]:
-    yield from (Outage(**one) for some in read_attached(told, results, _OBSERVED) for one in some)
-    old = [Outage(**one) for some in read_attached(told, results, _OBSERVED_ONCE) for one in some]
+def _observed(told: Mapping[str, Any], results: Path, judged: Sequence[PublishedOutage]) -> Iterator[PublishedOutage]:
+    yield from (PublishedOutage(**one) for some in read_attached(told, results, _OBSERVED) for one in some)
+    old = [PublishedOutage(**one) for some in read_attached(told, results, _OBSERVED_ONCE) for one in some]
     if old and not any(one.most is None or one.most >= old[0].least for one in judged if not one.after):
         yield old[0]
     yield from (replace(one, another=True) for one in old[1:])
 
 
-def length_of(seen: Outage) -> str:
+def length_of(seen: PublishedOutage) -> str:
     """How long customers were away, in words."""
     return in_words(seen.least, seen.most)
 

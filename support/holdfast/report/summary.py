@@ -10,9 +10,9 @@ import httpx
 
 from holdfast.report.changes import Change
 from holdfast.report.first_page import Issue, headline, issues
-from holdfast.report.outages import Failure, Outage, length_of
+from holdfast.report.outages import Failure, PublishedOutage, length_of
 from holdfast.report.redaction import readable, redact
-from holdfast.report.verdict import Verdict
+from holdfast.report.verdict import RunVerdict
 
 _WITHIN_S = 10.0  # webhook timeout: a run does not wait long for a chat
 # Signs that mean something anywhere, an underscore that is not inside a word, and what begins a heading or a list.
@@ -32,7 +32,7 @@ def post(text: str, address: str) -> str:
 
 
 def summary(
-    verdict: Verdict, failures: Sequence[Failure], changes: Sequence[Change] = (), caveats: Sequence[str] = ()
+    verdict: RunVerdict, failures: Sequence[Failure], changes: Sequence[Change] = (), caveats: Sequence[str] = ()
 ) -> str:
     """The verdict, each issue with its cause, what was skipped, what has changed, and each outage."""
     lines = [f"**{headline(verdict)}**", "", *(f"{markdown(line)}." for line in verdict.lines())]
@@ -56,7 +56,7 @@ def inert(words: str) -> str:
     return re.sub(r"[@#](?=\w)|\](?=\()", "\\g<0>\u200b", line)  # a space without width
 
 
-def _skipped(verdict: Verdict) -> list[str]:
+def _skipped(verdict: RunVerdict) -> list[str]:
     """A line for each reason: a green run must not hide that a chosen scenario has dropped out."""
     reasons: dict[str, dict[str, None]] = {}
     for promise in verdict.judged:
@@ -65,7 +65,7 @@ def _skipped(verdict: Verdict) -> list[str]:
     return [f"- Skipped {', '.join(promises)}: {markdown(reason)}" for reason, promises in reasons.items()]
 
 
-def _promised(seen: Outage) -> str:
+def _promised(seen: PublishedOutage) -> str:
     return "" if seen.promised is None else f"{seen.promised:g} s"
 
 

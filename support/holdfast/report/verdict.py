@@ -124,7 +124,7 @@ class Judged:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class RunVerdict:
     """All promises after one run, each once for every subject, and what broke beside them."""
 
     judged: Sequence[Judged]
@@ -185,7 +185,7 @@ class Verdict:
     def lines(self) -> list[str]:
         """The result in words, the same on the console and in the report: a line for each subject, and for a stop."""
         if len(self.subjects) > 1:
-            parts = {name: Verdict([one for one in self.judged if one.subject == name]) for name in self.subjects}
+            parts = {name: RunVerdict([one for one in self.judged if one.subject == name]) for name in self.subjects}
             return [*(f"{name}: {part.lines()[0]}" for name, part in parts.items()), *self.stops]
         checks = self.checks
         quick = bool(checks) and all(one.quick for one in checks)
@@ -225,7 +225,7 @@ def last_told(folder: Path) -> list[dict[str, Any]]:
     return sorted(last.values(), key=_ended)
 
 
-def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iterable[Result]) -> Verdict:
+def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iterable[Result]) -> RunVerdict:
     """The verdict over these promises for every subject of which a result speaks.
 
     `promises`: id -> folder of features; a folder that was run for nobody does not count. `written` says how many
@@ -246,7 +246,7 @@ def judge(promises: Mapping[str, str], written: Mapping[str, int], results: Iter
             around.append(result)
     judged = [Judged(one, written.get(one, 0), own, subject) for (one, subject), own in found.items()]
     alone.sort(key=lambda one: (one.subject, one.feature, one.start))
-    return Verdict([*judged, *(Judged(one.own, 1, [one], one.subject) for one in alone if _speaks(one))], around)
+    return RunVerdict([*judged, *(Judged(one.own, 1, [one], one.subject) for one in alone if _speaks(one))], around)
 
 
 def _speaks(result: Result) -> bool:

@@ -19,7 +19,7 @@ from holdfast.report.metrics import read_answers, read_use
 from holdfast.report.outages import read_failures
 from holdfast.report.proofs import read_proofs
 from holdfast.report.summary import markdown, summary
-from holdfast.report.verdict import Judged, Verdict, judge, read_results
+from holdfast.report.verdict import Judged, RunVerdict, judge, read_results
 from holdfast.runner.tags import promise_ids
 from holdfast_lab.sabotage import Sabotage
 from holdfast_lab.sabotage import catalogue as sabotages_of
@@ -41,7 +41,7 @@ def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
     return found
 
 
-def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> Verdict:
+def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> RunVerdict:
     """What the run with these results says of every promise of the systems that it was run for.
 
     `scenarios`: those of each promise, where they are known already; to read all features takes half a second.
@@ -52,7 +52,7 @@ def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) 
     return judge(homes, written, read_results(results))
 
 
-def coverage_lines(verdict: Verdict) -> list[str]:
+def coverage_lines(verdict: RunVerdict) -> list[str]:
     """How much of what the owners' documents name appears with a promise that was checked, and what does not."""
     judged = {promises()[one.id].system for one in verdict.judged if one.id in promises()}
     groups: dict[str, dict[str, bool]] = {}
@@ -68,7 +68,7 @@ def coverage_lines(verdict: Verdict) -> list[str]:
     return lines
 
 
-def conclude(run_dir: Path) -> Verdict:
+def conclude(run_dir: Path) -> RunVerdict:
     """Judges a finished run, tells its report, and writes the page of the catalogue and a summary beside it."""
     verdict = verdict_of(run_dir / "results")
     tell(run_dir, verdict)
@@ -100,7 +100,7 @@ def promises_in(results: Path) -> dict[str, Promise]:
     return own | dict(promises())
 
 
-def build_report(run_dir: Path, verdict: Verdict) -> Path:
+def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
     """Renders the report of a run with its first page."""
     results = run_dir / "results"
     known = promises_in(results)
@@ -110,14 +110,14 @@ def build_report(run_dir: Path, verdict: Verdict) -> Path:
     return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=page)
 
 
-def tell(run_dir: Path, verdict: Verdict) -> str:
+def tell(run_dir: Path, verdict: RunVerdict) -> str:
     """Puts the verdict onto the report's environment page; what stands there now."""
     told = {"Run": run_dir.name, "Promises": ". ".join(verdict.lines()), "Catalogue of promises": "catalogue.html"}
     report.write_environment(run_dir / "results", told)
     return (run_dir / "results" / "environment.properties").read_text(encoding="utf-8")
 
 
-def catalogue_page(verdict: Verdict | None, run_name: str) -> str:
+def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
     """The page: every promise with its scenarios, its last result, its sabotages and their last proofs."""
     last, breakages = _last_words(names := scenarios_by_promise()), _sabotages()
     entries, judged_now = [], {one.id for one in verdict.judged} if verdict else set()

@@ -22,7 +22,7 @@ from holdfast.observer import agents, load, probe_pods, token
 from holdfast.observer.install import MANAGED, NAMESPACE, OTHER_IMAGE, has_namespace
 from holdfast.observer.instances import Instance
 from holdfast.observer.placement import Placement
-from holdfast.observer.workload import Workload
+from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles.observer import Source
 from holdfast.runner.in_cluster import job as in_cluster
 
@@ -147,7 +147,7 @@ class DryRuns:
         if error.status not in _ANSWERS:
             self.untried[f"some changes ({error})"] = None
 
-    def _workload(self, workload: Workload, name: str, prepare: Callable[[Json], None]) -> None:
+    def _workload(self, workload: OwnWorkload, name: str, prepare: Callable[[Json], None]) -> None:
         what = f"the suite's {workload.role}"
         may = self._is_at_home() and self._may("create", workload.kind, NAMESPACE)
         if may and not Instance(self._live, workload.kind, name).works():

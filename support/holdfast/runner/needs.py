@@ -19,11 +19,12 @@ from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.rollouts import why_not_released
 from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedulable
 from holdfast.profiles import Profile
-from holdfast.profiles.model import Workload
-from holdfast.profiles.stores import DATABASE, KINDS
+from holdfast.profiles.model import WorkloadSection
+from holdfast.profiles.stores import DATABASE
 from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.tags import Tag
-from holdfast.scenario.installation import component_of
+from holdfast.scenario.store_workload import component_of
+from holdfast.stores.store import KINDS
 from holdfast_lab import optional, systems
 
 T = TypeVar("T")
@@ -172,7 +173,7 @@ class Needs:
         why = unstoppable(self._cluster, place, component_of(profile, name).processes_of(profile.entry(name)))
         return f"{why}; otherwise {self._node_agent()}" if why else ""
 
-    def _member_of(self, part: Workload | None) -> Place | None:
+    def _member_of(self, part: WorkloadSection | None) -> Place | None:
         """A ready instance, None when there is none."""
         home = self._profile.cluster.namespace
         pods = instances(self._cluster, home, part) if part else []
@@ -180,7 +181,7 @@ class Needs:
         return Place(home, ready[0], part.container, part.port) if part and ready else None
 
     @property
-    def _serving(self) -> list[Workload]:
+    def _serving(self) -> list[WorkloadSection]:
         """What serves the websites, from the Ingress inwards."""
         return [self._profile.entry(name) for site in self._profile.web.values() for name in site.workloads]
 

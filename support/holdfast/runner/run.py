@@ -31,7 +31,7 @@ from holdfast.report.chat import messages, warning
 from holdfast.report.dead_workers import report_run
 from holdfast.report.labels import system_of
 from holdfast.report.summary import post
-from holdfast.report.verdict import Verdict, last_told
+from holdfast.report.verdict import RunVerdict, last_told
 from holdfast.runner import conclusion, rerun, workspace
 from holdfast.runner.order import SEED_VARIABLE, chosen_tags
 from holdfast.runner.reading import selection
@@ -223,7 +223,7 @@ def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
         return {USUAL: load_profile(USUAL)}
 
 
-def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.System]:
+def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.ExampleSystem]:
     """The reference systems and set-ups that promise one of these folders of features."""
     promising = {name: one for name, one in _profiles(where).items() if folders & {*one.promises, rerun.OWN}}
     named = [word for name, one in promising.items() for word in (name, *one.promises)]
@@ -239,7 +239,7 @@ def _tell_unreadable(steps: Steps) -> None:
         steps.say(f"{why} Its scenarios are not counted.")
 
 
-def _tell(verdict: Verdict, run_dir: Path, built: Path, steps: Steps) -> None:
+def _tell(verdict: RunVerdict, run_dir: Path, built: Path, steps: Steps) -> None:
     _tell_unreadable(steps)
     for line in (*verdict.lines(), *(f"Mind: {one}" for one in read_caveats(run_dir / "results"))):
         steps.say(line)

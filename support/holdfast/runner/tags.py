@@ -29,8 +29,8 @@ from holdfast.base.releases import table
 from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import Profile
 from holdfast.profiles.own import own_sections
-from holdfast.profiles.stores import KINDS
 from holdfast.runner.shared_faults import EachPromise
+from holdfast.stores.store import KINDS
 
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
 _ALLURE = (

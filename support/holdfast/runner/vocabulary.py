@@ -28,12 +28,13 @@ from holdfast.checks.web.journeys import doing
 from holdfast.checks.workloads import rollout
 from holdfast.clients import jwt
 from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
-from holdfast.profiles.stores import CACHE, DATABASE, KINDS
+from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
 from holdfast.scenario import disturbances, incident, refusals
 from holdfast.scenario.victim import Victim, merged
 from holdfast.stores import words as store_words
+from holdfast.stores.store import KINDS
 
 
 class Duration(float):

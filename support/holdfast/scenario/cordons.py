@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.scenario.workloads import all_pods
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Target, all_pods
 
 
-def refuse_cordoned(system: Installation) -> None:
+def refuse_cordoned(system: Target) -> None:
     """Raises Refusal when every pod of the system is on a cordoned node: the guards would refuse each fault."""
     nodes = system.cluster.list("nodes")
     cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from typing import cast
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
@@ -26,7 +27,7 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Parts, Pod, Workload, read_pod
+from holdfast.scenario.workloads import Parts, Pod, Target, Workload, read_pod
 from holdfast.scenario.world import World
 
 Maker = Callable[[Workload, Sequence[Pod]], Fault]  # the fault for these pods of this workload
@@ -40,7 +41,7 @@ _LATEST_S = 5.0  # of a delay: the proof of a longer one would keep the agent fr
 _SERVICE = "kubernetes.io/service-name"
 
 
-def hands(system: Installation) -> Hands:
+def hands(system: Target) -> Hands:
     """Raises Skipped where the node agent may not run."""
     if why := why_no_agent(system.cluster, system.profile):
         raise Skipped(why)
@@ -59,7 +60,7 @@ def cut_off(whom: str, seconds: float) -> Maker:
         elif whom == OTHERS and workload.name in system.profile.stores:
             rules, witnesses = _but_clients(workload, pods), [*_ports(workload, pods), API]
         else:
-            other = workload if whom == OTHERS else system.the(Workload, whom)
+            other = workload if whom == OTHERS else cast(Installation, system).the(Workload, whom)
             rules, witnesses = both_ways(1, addresses=_addresses(other, pods)), _ports(other, pods)
         what = f"cut off from the {whom}"
         return PodsCutOff(hands(system), system.namespace, _names(pods), seconds, what, rules, witnesses)
@@ -67,7 +68,7 @@ def cut_off(whom: str, seconds: float) -> Maker:
     return make
 
 
-def isolated(system: Installation, pods: Sequence[Pod], seconds: float, spared: Collection[str] = ()) -> PodsCutOff:
+def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collection[str] = ()) -> PodsCutOff:
     """From everything, the kubelet's probes too, but from the `spared` addresses."""
     rules = [*both_ways(0, addresses=sorted(spared)), *both_ways(1)]
     what = f"cut off from the {NETWORK}"
@@ -151,7 +152,7 @@ def tell_spared(system: Installation, nodes: Collection[str], hit: Sequence[Pod]
         attach_caveat(f"The fault spared pods on {', '.join(sorted(nodes))} that the profile does not name: {shown}.")
 
 
-def observers_on(system: Installation, nodes: Collection[str]) -> list[str]:
+def observers_on(system: Target, nodes: Collection[str]) -> list[str]:
     """Their addresses."""
     pods = system.cluster.list("pods", NAMESPACE, "holdfast.dev/role=observer")
     return [address for pod in pods if pod["spec"].get("nodeName") in nodes for address in addresses_of(pod)]

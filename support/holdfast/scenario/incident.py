@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Self
+from typing import Self, cast
 
 from holdfast.base.hosts import is_address
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -290,6 +290,11 @@ class WorkloadIncident(Incident):
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         del seen, limit
         return [*self.causes, *(text for one in self.system.workloads for text in one.problems(Deadline(_LOOK_S)))]
+
+
+def incident_of(world: World) -> Incident:
+    """The scenario's incident. Raises Unknown when nothing was broken under traffic."""
+    return cast(Incident, world.incident)
 
 
 def let_happen(

@@ -6,7 +6,7 @@ import base64
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, ClassVar, TypeVar, cast
+from typing import Any, ClassVar, TypeVar, cast
 from urllib.parse import urlsplit
 
 from holdfast.base.hosts import bracketed, with_port
@@ -17,7 +17,7 @@ from holdfast.kube import NotFound
 from holdfast.observer.load import LoadPlan
 from holdfast.observer.observer import HttpAnswer, Observer
 from holdfast.profiles import model
-from holdfast.profiles.stores import CACHE, DATABASE, KINDS
+from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import about
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.entrances import ingresses_by_node as ingresses_by_node
@@ -25,13 +25,10 @@ from holdfast.scenario.entrances import is_ingress_pod as is_ingress_pod
 from holdfast.scenario.left_data import LeftData
 from holdfast.scenario.refusals import OF_THE_PLATFORM, Reason
 from holdfast.scenario.services import Addresses
-from holdfast.scenario.suite import Component
+from holdfast.scenario.store_workload import StoreWorkload, component_of
+from holdfast.scenario.suite import Component, ScenarioScope
+from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Parts, Pod, Workload
-from holdfast.scenario.world import World
-
-if TYPE_CHECKING:  # both are built on this module
-    from holdfast.scenario.traffic import Traffic
-    from holdfast.stores.store import Store
 
 ANSWER_S = 5.0  # seconds for one response of a pod, as long as any promise about it
 
@@ -57,7 +54,7 @@ class Versions:
     told: Mapping[str, str]
 
 
-class Customers:
+class EndToEndHealth:
     """End-to-end health: what clients get although every pod is Ready, as far as the system can check it."""
 
     name = "service for customers"
@@ -89,7 +86,7 @@ class Installation:
     # Seconds for which it must be healthy before the next scenario: one good poll may fall between two bad ones.
     calm_s: ClassVar[float] = 5.0
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: ScenarioScope) -> None:
         suite = world.suite
         self.cluster, self.profile, self.run = suite.cluster, about(suite.profile, world.subject), suite.run
         self.namespace, self.subject = suite.profile.cluster.namespace, world.subject
@@ -167,7 +164,7 @@ class Installation:
         """What is wrong with the responses to clients although every pod is Ready."""
         return []
 
-    def lead_through_proxy(self, world: World, service: str) -> None:
+    def lead_through_proxy(self, world: Any, service: str) -> None:
         """Calls to a service go through the fault proxy until the scenario ends. In most systems they always do."""
 
     def refused_write(self) -> str:
@@ -218,7 +215,7 @@ class Installation:
     @cached_property
     def components(self) -> Sequence[Component]:
         """Everything that must be healthy: each entry of the profile, and the end-to-end check."""
-        return [*(component_of(self.profile, name)(self, name) for name in self.profile.entries), Customers(self)]
+        return [*(component_of(self.profile, name)(self, name) for name in self.profile.entries), EndToEndHealth(self)]
 
     @property
     def workloads(self) -> Sequence[Workload]:
@@ -237,7 +234,7 @@ class Installation:
         asked = f'no {kind.__name__} "{name}"' if name else f"several {kind.__name__}, and none was asked for by name"
         raise Unknown(f"the profile has {asked}; it has {names}")
 
-    def store(self, noun: str) -> Store:
+    def store(self, noun: str) -> StoreWorkload:
         """The "database" or the "cache": the only one, or that the website uses, or of that name. Else Unknown."""
         names = list(self.profile.section(noun))
         if not names:
@@ -246,14 +243,14 @@ class Installation:
         names = [self.stores_meant[noun]] if noun in self.stores_meant else used if len(used) == 1 else names
         if len(names) > 1 and noun not in names:
             raise Unknown(f'the profile has several of them and none is called "{noun}": {", ".join(names)}')
-        return cast("Store", self.the(Workload, noun if noun in names else names[0]))
+        return cast(StoreWorkload, self.the(Workload, noun if noun in names else names[0]))
 
     @property
-    def database(self) -> Store:
+    def database(self) -> StoreWorkload:
         return self.store(DATABASE)
 
     @property
-    def cache(self) -> Store:
+    def cache(self) -> StoreWorkload:
         return self.store(CACHE)
 
     @property
@@ -373,14 +370,6 @@ class PodClient(InClusterClient):
     def __init__(self, observer: Observer, pod: Pod, port: int, host: str, run: str) -> None:
         super().__init__(observer, f"http://{with_port(pod.ip, port)}", host, run)
         self.pod = pod
-
-
-def component_of(profile: model.Profile, name: str) -> type[Workload]:
-    """The class that knows an entry of the profile."""
-    if not (key := profile.kind_of(name)):
-        return Workload
-    kind = KINDS[key]
-    return kind.store if name in profile.section(key) else kind.companions[type(profile.entry(name))]
 
 
 def _answer(call: Call, came: HttpAnswer) -> Answer:

@@ -15,7 +15,7 @@ from holdfast.report.attach import attach_svg, attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.charts import failover_chart
 from holdfast.report.earlier_step import EarlierStep
-from holdfast.report.outages import Outage
+from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.measured_way import MeasuredWay, verdict_of, worst_first
 from holdfast.scenario.outage_chart import Scene, chart_of
 from holdfast.scenario.traffic import Told, Traffic
@@ -145,10 +145,10 @@ class Judgement:
             told = f"Counting the lost writes, {self.traffic.who} {how}: {final.verdict.reason}."
             self.step.take_back(told, broken=broken)
 
-    def _outage(self, way: MeasuredWay) -> Outage:
+    def _outage(self, way: MeasuredWay) -> PublishedOutage:
         bounds, (in_a_row, held) = way.seen.bounds, way.streak
         start = way.since.after if way.since else way.fault
-        return Outage(
+        return PublishedOutage(
             who=way.title,
             least=bounds.lower,
             most=bounds.upper if bounds.recovered else None,

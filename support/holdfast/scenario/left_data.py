@@ -11,14 +11,14 @@ from holdfast.observer import leftovers
 from holdfast.observer.leftovers import Leftover, Note, Share
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.redaction import redact
-from holdfast.scenario.world import World
+from holdfast.scenario.suite import ScenarioScope
 
 
 @dataclass(slots=True)
 class LeftData:
     """The notes of one scenario."""
 
-    world: World
+    world: ScenarioScope
     _notes: dict[Leftover, Note] = field(default_factory=dict)
 
     @property

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.report.earlier_step import EarlierStep
 from holdfast.report.redaction import redact
+from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import Told, Traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict, name_of
-
-if TYPE_CHECKING:
-    from holdfast.scenario.incident import Incident
 
 _SHOWN = 200  # characters of an answer
 

@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from math import isfinite
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from holdfast.report.charts import FAIL, LOST, OK, Bounds, ChartPoint, ChartSeries, FailoverChart, Span
 from holdfast.scenario.measured_way import MeasuredWay
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
-
-if TYPE_CHECKING:
-    from holdfast.scenario.judgement import Judgement
+from holdfast.verdicts.verdict import Verdict
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +26,26 @@ class Scene:
     attempts: Sequence[Attempt]  # of every probe
 
 
-def chart_of(judged: Judgement, ways: Sequence[MeasuredWay], whole: Sequence[MeasuredWay]) -> FailoverChart:
+class Charted(Protocol):
+    """What the chart reads of a Judgement."""
+
+    traffic: Traffic
+    limit: float
+    ways: Sequence[MeasuredWay]
+    after: str
+    scene: Scene
+
+    @property
+    def worst(self) -> MeasuredWay: ...
+
+    @property
+    def verdict(self) -> Verdict: ...
+
+    @property
+    def allowed(self) -> float: ...
+
+
+def chart_of(judged: Charted, ways: Sequence[MeasuredWay], whole: Sequence[MeasuredWay]) -> FailoverChart:
     """`ways`: those whose bounds are published, the worst first; `whole`: the same, counted from the fault."""
     scene, traffic, worst = judged.scene, judged.traffic, judged.worst
     titles = {one.seen.probe: one.title for one in judged.ways}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from math import inf
 
-from holdfast.report.outages import Outage, attach_observed
+from holdfast.report.outages import PublishedOutage, attach_observed
 from holdfast.scenario.traffic import Told, Traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.gaps import NOTICED_S, Unserved, gaps, longest
@@ -30,7 +30,7 @@ def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, 
     return dict(sorted(worst.items(), key=lambda one: (one[1].upper < inf, -one[1].lower, -one[1].upper)))
 
 
-def outages_of(traffic: Traffic, told: Sequence[Told] = ()) -> list[Outage]:
+def outages_of(traffic: Traffic, told: Sequence[Told] = ()) -> list[PublishedOutage]:
     """The times without a success that no step has `told` of: the longest of each way in, then the other long ones.
 
     Empty when the traffic was not observed to its end, its measurement is invalid, or nothing was done to the system.
@@ -38,7 +38,7 @@ def outages_of(traffic: Traffic, told: Sequence[Told] = ()) -> list[Outage]:
     journal = traffic.journal
     if journal is None or journal.interrupted or traffic.invalid or not journal.marks:
         return []
-    first, others, limit = list[Outage](), list[Outage](), traffic.promised_gap
+    first, others, limit = list[PublishedOutage](), list[PublishedOutage](), traffic.promised_gap
     since = min(journal.marks.values()) if limit is None or traffic.judged_since is None else traffic.judged_since
     for probe, worst in longest_gaps(traffic, since).items():
         attempts, known = _attempts(traffic, probe, since), [time for one in told for time in one.get(probe, ())]
@@ -62,11 +62,11 @@ def _attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]:
 
 def _outage(
     traffic: Traffic, probe: str, gap: Unserved, since: float, limit: float | None, *, another: bool = False
-) -> Outage:
+) -> PublishedOutage:
     later = [one for one in _attempts(traffic, probe, since) if one.start >= since]
     failed = max((one.start for one in later if not one.ok), default=-inf)
     row = [] if another else [one.start for one in later if one.start > failed]
-    return Outage(
+    return PublishedOutage(
         who=traffic.all_titles.get(probe, traffic.who),
         least=gap.lower,
         most=gap.upper if gap.upper < inf else None,

@@ -74,7 +74,7 @@ def _nobody_looked() -> Sequence[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Attempt(Forbidden):
+class RefusalAttempt(Forbidden):
     """All requests of one attempt to get something from a service."""
 
     what: str  # as the subject of a sentence, such as "Signing in with a wrong password"
@@ -148,7 +148,7 @@ def is_refused_because(reason: Reason) -> ComplaintMatcher[Forbidden]:
     return without_complaints(f"a refusal because {reason.text}", lambda tried: tried.complaints(reason))
 
 
-def demand_unchanged(attempt: Attempt) -> None:
+def demand_unchanged(attempt: RefusalAttempt) -> None:
     """Raises Broken when something is stored otherwise than before the attempt, at once or a little later."""
     unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("everything stored as before", lambda seen: seen)
     reason = f"{attempt.what} has changed what is stored"

@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Generic, Protocol, TypeVar
 
+from holdfast.base.cleaning import CleanUps
 from holdfast.base.limits import Limits
 from holdfast.base.settings import Settings
 from holdfast.base.waiting import Deadline, Unknown
@@ -122,3 +123,13 @@ class Suite:
     def run(self) -> str:
         """The name of this run, in everything that it creates."""
         return self.settings.run
+
+
+class ScenarioScope(Protocol):
+    """What an installation needs of its scenario: the run, the subject, and where clean-ups are registered."""
+
+    suite: Suite
+    subject: str
+    clean_ups: CleanUps
+
+    def register(self, name: str, action: Callable[[], None]) -> None: ...

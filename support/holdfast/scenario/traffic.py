@@ -13,14 +13,10 @@ from holdfast.base.waiting import Broken, Deadline, Unknown, briskly, eventually
 from holdfast.kube import ApiError
 from holdfast.observer.agent.pace import SLOWEST
 from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
-from holdfast.scenario.installation import Installation
 from holdfast.scenario.promised_return import PromisedReturn, doubts
 from holdfast.scenario.response_times import NORMAL as NORMAL
 from holdfast.scenario.response_times import answers_of as answers_of
-from holdfast.scenario.response_times import attach_response_times
-from holdfast.scenario.traffic_guard import guard_of
-from holdfast.scenario.workloads import Workload
-from holdfast.scenario.world import World
+from holdfast.scenario.workloads import Target, Workload
 from holdfast.verdicts.attempts import Attempt, Journal, Row, newest_row
 from holdfast.verdicts.downtime import HOLD_S
 from holdfast.verdicts.ledger import StoredRow
@@ -376,24 +372,6 @@ class Writers(Traffic):
             )
 
 
-def begin(world: World, traffic: Traffic) -> None:
-    """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline.
-
-    Raises Refusal when traffic of this run has overloaded the same target before.
-    """
-    world.traffic = traffic
-    traffic.most = world.installation.pace(traffic.most) if traffic.most else 0.0
-    world.clean_ups.add("stop the customers", lambda: _stop(traffic))
-    guard_of(world).watch(traffic)
-
-
-def _stop(traffic: Traffic) -> None:
-    journal = traffic.stop_all()
-    for name in (traffic.leading, *traffic.beside):
-        attempts = [traffic.in_the_end(one) for one in journal.attempts(name)]
-        attach_response_times(journal.of(attempts), name, traffic.all_titles.get(name, name))
-
-
-def new_ledger(system: Installation) -> str:
+def new_ledger(system: Target) -> str:
     """A name under which writes are found again, in this run only."""
     return f"{system.run}-{secrets.token_hex(3)}"  # six digits: two scenarios of a run never share a ledger

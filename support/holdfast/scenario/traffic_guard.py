@@ -1,4 +1,4 @@
-"""Refuses a fault while the traffic fails already, and traffic to a target that it has overloaded."""
+"""Begins traffic under guard: refuses a fault while the traffic fails already, and traffic to an overloaded target."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.stops import overload_note
@@ -17,11 +16,10 @@ from holdfast.faults.base import Marker
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import redact
+from holdfast.scenario.response_times import attach_response_times
+from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Braked
-
-if TYPE_CHECKING:  # it begins with this module's help
-    from holdfast.scenario.traffic import Traffic
 
 _FEW = 3  # confirmed attempts that show that traffic without a warm-up works
 _TRIED_S = 60.0  # after the brake, until attempts under way and the single ones that follow have ended
@@ -236,6 +234,24 @@ def guard_of(world: World) -> TrafficGuard:
     if (found := world.things.find(TrafficGuard)) is None:
         world.things.put(found := TrafficGuard(world))
     return found
+
+
+def begin(world: World, traffic: Traffic) -> None:
+    """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline.
+
+    Raises Refusal when traffic of this run has overloaded the same target before.
+    """
+    world.traffic = traffic
+    traffic.most = world.installation.pace(traffic.most) if traffic.most else 0.0
+    world.clean_ups.add("stop the customers", lambda: _stop(traffic))
+    guard_of(world).watch(traffic)
+
+
+def _stop(traffic: Traffic) -> None:
+    journal = traffic.stop_all()
+    for name in (traffic.leading, *traffic.beside):
+        attempts = [traffic.in_the_end(one) for one in journal.attempts(name)]
+        attach_response_times(journal.of(attempts), name, traffic.all_titles.get(name, name))
 
 
 def _error_of(attempt: Attempt) -> str:

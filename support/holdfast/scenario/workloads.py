@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -23,11 +23,9 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops, as_findings
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
+from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile, model
 from holdfast.scenario import grpc_health
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Installation
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,13 +192,13 @@ class Parts:
         told = ", ".join(f"{one.container} ({one.why})" for one in again)
         return replace(pod, trouble=pod.trouble or f"restarts again and again: {told}") if again else pod
 
-    def _wanted(self, part: model.Workload, desired: int) -> tuple[int, bool]:
+    def _wanted(self, part: model.WorkloadSection, desired: int) -> tuple[int, bool]:
         if part.autoscaler:
             return min(max(desired, part.autoscaler.min), part.autoscaler.max), True
         exact = isinstance(part.replicas, int)
         return part.least if exact else max(part.least, desired), exact
 
-    def _revision(self, part: model.Workload, workload: Json) -> str:
+    def _revision(self, part: model.WorkloadSection, workload: Json) -> str:
         if part.kind != "Deployment":
             return str(workload.get("status", {}).get("updateRevision", ""))
         newest = max(replica_sets(self._cluster, self.namespace, part), key=_revision_number, default=None)
@@ -235,16 +233,35 @@ def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
     return without_complaints("every part present in the agreed number and ready", complaints)
 
 
+class Target(Protocol):
+    """What a workload needs of the installation that it belongs to."""
+
+    cluster: Cluster
+    profile: Profile
+    namespace: str
+    run: str
+
+    @property
+    def parts(self) -> Parts: ...
+
+    @property
+    def observer(self) -> Observer: ...
+
+    def secret(self, place: str) -> str: ...
+
+    def configured(self, place: str) -> str: ...
+
+
 class Workload:
     """One entry of the profile: whether it is complete, whether a pod answers, and how one is hit by a fault."""
 
-    def __init__(self, system: Installation, name: str) -> None:
+    def __init__(self, system: Target, name: str) -> None:
         self.system, self.name = system, name
         self.entry = system.profile.entry(name)
         self.aliases: dict[str, str] = {}  # what a confirmation may call a pod, beside its address -> its name
 
     @classmethod
-    def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
+    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
         """The processes that do the work of such an entry, and that a fault kills or stops."""
         del entry
         return (Processes.APPLICATION,)
@@ -351,5 +368,5 @@ class Workload:
         return ProcessesFrozen(places, self.processes, seconds)
 
 
-def all_pods(system: Installation) -> list[Pod]:
+def all_pods(system: Target) -> list[Pod]:
     return [pod for name in system.profile.entries for pod in system.parts.pods(name)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast
+from typing import Any, Protocol, TypeVar, cast
 
 from behave.model import Table
 from hamcrest.core.matcher import Matcher
@@ -13,15 +13,13 @@ from holdfast.base import waiting
 from holdfast.base.cleaning import CleanUps
 from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
+from holdfast.faults.base import Injection
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError
 from holdfast.report.attach import attach_text
+from holdfast.scenario.installation import Installation
 from holdfast.scenario.suite import Component, Suite
-
-if TYPE_CHECKING:  # the world knows no component: it only carries them
-    from holdfast.scenario.incident import Incident
-    from holdfast.scenario.installation import Installation
-    from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic import Traffic
 
 T = TypeVar("T")
 Kind = TypeVar("Kind", bound=Component)
@@ -65,6 +63,22 @@ class Things:
         return cast(T | None, self._known.get((kind, "")))
 
 
+class Struck(Protocol):
+    """What the world tells of a fault under traffic. `incident_of` gives the whole Incident."""
+
+    traffic: Traffic
+    injection: Injection
+
+    @property
+    def fault(self) -> float: ...
+
+    def left(self, limit: float) -> float: ...
+
+    def await_end(self) -> None: ...
+
+    def stop_all(self) -> None: ...
+
+
 @dataclass(slots=True)
 class World:
     """Everything that one scenario knows."""
@@ -83,7 +97,7 @@ class World:
     # Promises that hold whatever the scenario is about, and whether they were seen to be kept in it.
     invariants: dict[str, bool] = field(default_factory=dict)
     _traffic: Traffic | None = None
-    _incident: Incident | None = None
+    _incident: Struck | None = None
 
     @property
     def components(self) -> Sequence[Component]:
@@ -105,14 +119,14 @@ class World:
         self._traffic = traffic
 
     @property
-    def incident(self) -> Incident:
+    def incident(self) -> Struck:
         """What was broken under the eyes of that traffic. Raises Unknown when nothing was broken yet."""
         if self._incident is None:
             raise Unknown("nothing was broken yet under traffic: a Given must start it before the When with the fault")
         return self._incident
 
     @incident.setter
-    def incident(self, incident: Incident) -> None:
+    def incident(self, incident: Struck) -> None:
         self._incident = incident
 
     def find_incident(self, kind: type[T]) -> T | None:

@@ -5,16 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Literal
+from typing import Literal
 
 from holdfast.base.waiting import AccessDenied
 from holdfast.kube import ApiError, Json, policies
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
-from holdfast.scenario.workloads import Pod, Workload
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod, Target, Workload
 
 _CONNECT_S = 1.5  # seconds for a TCP handshake, with one retransmission
 # What clients say when the peer accepts a connection and closes it, or answers in another protocol.
@@ -58,15 +55,13 @@ class Access:
                 seen = f"{pod.name} is ready, but port {self.port} {found[0]} ({errors[pod.name]})"
                 raise access_denied(self.workload.name, seen, found[1], certain=False)
 
-    @property
-    def _system(self) -> Installation:
-        return self.workload.system
-
     def _ways(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> list[Way]:
         """How far a connection gets. The kernel completes the handshake for a process that hangs."""
         questions = [{"kind": "tcp", "host": pod.ip, "port": self.port} for pod in pods]
         ways: list[Way] = []
-        for pod, answer in zip(pods, self._system.observer.ask_several(questions, len(pods), _CONNECT_S), strict=True):
+        for pod, answer in zip(
+            pods, self.workload.system.observer.ask_several(questions, len(pods), _CONNECT_S), strict=True
+        ):
             if answer["error"]:
                 ways.append("refused" if answer["refused"] else "dropped")
             else:
@@ -89,7 +84,7 @@ class Access:
 
     def _node_answers(self, node: str) -> bool:
         """Pods of a lost node stay ready for most of a minute."""
-        observer = self._system.observer
+        observer = self.workload.system.observer
         try:
             if node in observer.nodes():
                 observer.ask_dns("localhost", within=_CONNECT_S, node=node)
@@ -99,25 +94,27 @@ class Access:
 
     def _serves_elsewhere(self, pod: Pod) -> bool:
         """Whether its container passes a readiness probe, or declares only other ports."""
-        bodies = [one for one in self._system.parts.bodies(self.workload.name) if one["metadata"]["name"] == pod.name]
+        bodies = [
+            one for one in self.workload.system.parts.bodies(self.workload.name) if one["metadata"]["name"] == pod.name
+        ]
         containers = [one for body in bodies for one in body["spec"].get("containers", [])]
         own = [one for one in containers if one["name"] == self.workload.entry.container] or containers
         declared = {port["containerPort"] for one in own for port in one.get("ports", [])}
         return any("readinessProbe" in one for one in own) or bool(declared and self.port not in declared)
 
     def _policies(self, pod: Pod) -> list[Json]:
-        return policies.isolating(policies_of(self._system), pod.labels)
+        return policies.isolating(policies_of(self.workload.system), pod.labels)
 
     def _policy_remedy(self, pod: Pod) -> str:
         ports = [self.port, *self.ports]
         if not (found := self._policies(pod)):
             rule = json.dumps(policies.rule_for(ports))
             return f"If a network policy or a firewall guards these pods, add this ingress rule: {rule}"
-        command = policies.letting_in(self._system.namespace, found[0], ports)
+        command = policies.letting_in(self.workload.system.namespace, found[0], ports)
         return f"The NetworkPolicy {found[0]['metadata']['name']} isolates it. To let the suite in: {command}"
 
 
-def policies_of(system: Installation) -> list[Json]:
+def policies_of(system: Target) -> list[Json]:
     """The NetworkPolicies of its namespace; none when they may not be listed."""
     try:
         return system.cluster.list("networkpolicies", system.namespace)

@@ -21,7 +21,7 @@ from holdfast.report.charts import load_meanwhile
 from holdfast.scenario import safety
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.fault_injection import injector, warm_up
-from holdfast.scenario.incident import Figure, Incident, Judged, judge_after_end, keeps_the_promise
+from holdfast.scenario.incident import Figure, Incident, Judged, incident_of, judge_after_end, keeps_the_promise
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -242,7 +242,7 @@ def demand_writes_again(world: World, noun: str, limit: float) -> None:
     if incident := world.find_incident(Failover):
         incident.demand_writes_again(limit)
     else:
-        demand_writes(world.incident, noun, limit)
+        demand_writes(incident_of(world), noun, limit)
 
 
 def demand_writes(incident: Incident, noun: str, limit: float) -> None:
@@ -297,7 +297,7 @@ def _after_the_second(world: World, limit: float) -> Judged:
 # The moment from which recovery time counts, by the features' wording.
 MOMENTS: Mapping[str, Callable[[World, float], Judged]] = {
     "after the second loss": _after_the_second,
-    "after the database is back": lambda world, limit: judge_after_leader(world.incident, limit),
-    "after the connection is back": lambda world, limit: judge_after_end(world.incident, limit),
-    "after the failure has ended": lambda world, limit: judge_after_end(world.incident, limit),
+    "after the database is back": lambda world, limit: judge_after_leader(incident_of(world), limit),
+    "after the connection is back": lambda world, limit: judge_after_end(incident_of(world), limit),
+    "after the failure has ended": lambda world, limit: judge_after_end(incident_of(world), limit),
 }

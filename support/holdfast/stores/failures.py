@@ -13,6 +13,7 @@ from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
+from holdfast.profiles.stores import DATABASE
 from holdfast.scenario import disturbances
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector
 from holdfast.scenario.incident import let_happen
@@ -182,7 +183,7 @@ def hand_over(world: World, avoided: set[str]) -> None:
 
     Raises Unknown when no member there may take over.
     """
-    database = world.installation.database
+    database = store_of(world.installation, DATABASE)
     if not injector(world).struck:  # as before a failover
         demand_one_leader(world, database)
     leader, named = database.leading_pod(), database.synchronous()

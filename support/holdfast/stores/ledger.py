@@ -14,7 +14,7 @@ from holdfast.profiles.stores import DATABASE
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import lost_writes
 from holdfast.scenario.comparison import Compared
-from holdfast.scenario.incident import Incident
+from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover
@@ -44,7 +44,7 @@ def confirmed(noun: str) -> str:
 
 def read_at_leader(incident: Incident) -> ReadBack:
     """The ledger as the database's primary has it, as soon as enough was confirmed after the last failure."""
-    store = incident.system.database
+    store = store_of(incident.system, DATABASE)
     return _read(incident, [("the leader", lambda: store.stored(store.leading_pod(), incident.traffic))])
 
 
@@ -137,7 +137,7 @@ def keeps_what_was_confirmed(incident: Incident, noun: str = DATABASE) -> Compla
 
 def confirmed_data(world: World, noun: str = DATABASE) -> Compared:
     """Everything that was confirmed, beside what every member has."""
-    incident = world.incident
+    incident = incident_of(world)
     read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
     found = keeps_what_was_confirmed(incident, noun).complaints(read)
     causes = store_of(world.installation, noun).why_lost(read.verdicts) if found else ()

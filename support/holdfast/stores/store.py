@@ -8,12 +8,13 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, cast
 
 from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
+from holdfast.base.plugins import Plugins
 from holdfast.base.waiting import Deadline, Unknown, throughout
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.clients.sql import QuestionFailed
 from holdfast.discovery import namespace, workload
 from holdfast.discovery.declared import declared_of
 from holdfast.faults.base import Fault
@@ -21,13 +22,14 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
-from holdfast.profiles import Profile
+from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import DATABASE, StoreSection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import LOOK_S as LOOK_S
 from holdfast.scenario.safety import demand_room
+from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.workloads import Pod, Workload
@@ -57,10 +59,10 @@ class Leadership:
         return self.seen
 
 
-class Store(Workload, ABC):
+class Store(StoreWorkload, ABC):
     """One database or cache with a primary and replicas. Four methods are required; the others have defaults."""
 
-    entry: StoreSection
+    system: Installation
     # Whether pod labels mark the primary: where two programs set them in turn, one poll is not enough.
     labelled: ClassVar[bool] = False
     # The promises that are at risk, for findings that name none.
@@ -300,16 +302,6 @@ class Store(Workload, ABC):
         del verdicts
         return ()
 
-    @property
-    def sql(self) -> SqlClient:
-        """Reads any member."""
-        raise Unknown(f"the {self.name} speaks no SQL")
-
-    @property
-    def own_sql(self) -> SqlClient:
-        """Writes to the suite's own table, and to nothing else."""
-        return self.sql
-
 
 @dataclass(frozen=True, slots=True)
 class Kind:
@@ -319,8 +311,10 @@ class Kind:
     section: type[StoreSection]
     store: type[Store]
     # For `holdfast discover`: whether a workload is of this technology, and the profile's entries for a namespace.
-    runs: Callable[[workload.Workload], object] = lambda _: False
-    discover: Callable[[namespace.Namespace, Sequence[workload.Workload]], Iterable[workload.Found]] = lambda *_: ()
+    runs: Callable[[workload.DeclaredWorkload], object] = lambda _: False
+    discover: Callable[[namespace.Namespace, Sequence[workload.DeclaredWorkload]], Iterable[workload.Found]] = (
+        lambda *_: ()
+    )
     # Custom resources that `discover` reads -> a pod label without which failing to read them is not worth telling.
     resources: Callable[[], Mapping[str, str]] = dict
     promises: str = DATABASE  # the folder of general features that `discover` proposes
@@ -334,6 +328,9 @@ class Kind:
     words: Mapping[str, Mapping[str, object]] = field(default_factory=dict)  # parameter type -> word -> meaning
 
 
+KINDS = cast(Plugins[Kind], stores.KINDS)
+
+
 def store_of(system: Installation, noun: str) -> Store:
     """The store that a sentence calls "database" or "cache"."""
-    return system.database if noun == DATABASE else system.cache
+    return cast(Store, system.database if noun == DATABASE else system.cache)

@@ -12,7 +12,7 @@ _DELIVERED = "delivered"  # a fixed allowance, which no setting decides
 
 
 @dataclass(frozen=True, slots=True)
-class Term:
+class Addend:
     """One addend: its name and its seconds."""
 
     name: str
@@ -24,7 +24,7 @@ class RecoveryBudget:
     """What a recovery may take by the settings that it depends on."""
 
     title: str
-    terms: tuple[Term, ...]
+    terms: tuple[Addend, ...]
     formula: str  # how the terms are put together, in words and numbers
     seconds: float
 
@@ -92,6 +92,6 @@ def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
 
 
 def budget(title: str, *terms: tuple[str, float]) -> RecoveryBudget:
-    addends = tuple(Term(name, float(seconds)) for name, seconds in terms)
+    addends = tuple(Addend(name, float(seconds)) for name, seconds in terms)
     formula = " + ".join(f"{term.name} {term.seconds:g}" for term in addends)
     return RecoveryBudget(title, addends, formula, sum(term.seconds for term in addends))

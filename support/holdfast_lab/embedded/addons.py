@@ -11,7 +11,7 @@ from holdfast.programs.cache import digest
 from holdfast_lab.embedded.layout import HERE
 
 if TYPE_CHECKING:
-    from holdfast_lab.embedded.routes import Route
+    from holdfast_lab.embedded.routes import InstallRoute
 
 OWN = ("coredns.yaml", "network-policies.yaml", "volumes.yaml")
 METRICS = "metrics-server.yaml"  # optional
@@ -23,7 +23,7 @@ WORKLOADS = len(OWN) + 1  # at least: one for each file, and the ingress control
 AGENTS = {"network-policies": HERE / "netpol", "volumes": HERE / "volumes"}
 
 
-def manifests(route: Route, own: Sequence[str], control_plane: str = "") -> str:
+def manifests(route: InstallRoute, own: Sequence[str], control_plane: str = "") -> str:
     """All objects of the add-ons as one YAML text: our own ones, by file, and the route's ingress controller."""
     text = "\n---\n".join((HERE / "manifests" / name).read_text() for name in own)
     text = text.replace("@CODE_DIGEST@", digest(AGENTS.values()))  # other code makes new pods

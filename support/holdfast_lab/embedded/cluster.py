@@ -19,9 +19,9 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab.embedded import addons, kubeadm, readiness, seed, thin_archive
-from holdfast_lab.embedded.layout import HERE, Node
+from holdfast_lab.embedded.layout import HERE, EmbeddedNode
 from holdfast_lab.embedded.nodes import NodeContainers
-from holdfast_lab.embedded.routes import Route
+from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.freshness import condition
 
 # Seconds for things that take one to ten on two free cores; ten times that on a busy host.
@@ -31,13 +31,13 @@ _IMPORTS = 3
 
 
 @dataclass(frozen=True)
-class Cluster:
+class EmbeddedCluster:
     """The cluster on the nodes. Every method can be called again after an interruption."""
 
     machines: NodeContainers
 
     @property
-    def first(self) -> Node:
+    def first(self) -> EmbeddedNode:
         return self.machines.nodes[0]
 
     def kubectl(self, *args: str, stdin: str | None = None, within: float = SOON, check: bool = True) -> str:
@@ -56,17 +56,17 @@ class Cluster:
             raise CommandFailed(command, done.returncode, done.stderr or done.stdout)
         return done.stdout
 
-    def _in(self, node: Node, *command: str, within: float | None = SOON) -> str:
+    def _in(self, node: EmbeddedNode, *command: str, within: float | None = SOON) -> str:
         return self.machines.podman.exec(node.name, command, within=within and patiently(within))
 
-    def _write(self, node: Node, name: str, text: str) -> None:
+    def _write(self, node: EmbeddedNode, name: str, text: str) -> None:
         """Write a file below the node's /etc/kubernetes, which is a folder of ours."""
         path = self.machines.folders.node(node) / "kubernetes" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         path.chmod(0o600)
 
-    def _joined(self, node: Node) -> bool:
+    def _joined(self, node: EmbeddedNode) -> bool:
         return (self.machines.folders.node(node) / "kubernetes" / "kubelet.conf").exists()
 
     def load(self, archives: Sequence[ImageArchive]) -> list[str]:
@@ -75,7 +75,7 @@ class Cluster:
             took = pool.map(lambda node: self._load(node, archives), self.machines.nodes)
         return [name for name in took if name]
 
-    def _load(self, node: Node, archives: Sequence[ImageArchive]) -> str:
+    def _load(self, node: EmbeddedNode, archives: Sequence[ImageArchive]) -> str:
         took = ""
         for archive in archives:
             mark = self.machines.folders.node(node) / "containerd" / seed.mark(archive)
@@ -88,7 +88,7 @@ class Cluster:
                 took = node.name
         return took
 
-    def _import(self, node: Node, archive: ImageArchive) -> None:
+    def _import(self, node: EmbeddedNode, archive: ImageArchive) -> None:
         """containerd may collect a layer of a replaced image that this one was about to use: then all are sent."""
         thin = thin_archive.for_store(archive.path, self.machines.folders.node(node) / "containerd")
         for attempt in range(1, _IMPORTS + 1):
@@ -101,11 +101,11 @@ class Cluster:
             else:
                 return
 
-    def import_file(self, node: Node, name: str) -> None:
+    def import_file(self, node: EmbeddedNode, name: str) -> None:
         """Import a file of the folder of archives, which every node has mounted."""
         self._in(node, "ctr", "--namespace", "k8s.io", "images", "import", f"/opt/archives/{name}", within=None)
 
-    def _wait_for_containerd(self, node: Node) -> None:
+    def _wait_for_containerd(self, node: EmbeddedNode) -> None:
         deadline = time.monotonic() + patiently(SOON)
         while self.machines.podman("exec", node.name, "ctr", "version", check=False) == "":
             if time.monotonic() > deadline:
@@ -116,7 +116,7 @@ class Cluster:
                 )
             SYSTEM_CLOCK.sleep(0.1)  # seconds; containerd needs about one to start
 
-    def init(self, route: Route) -> None:
+    def init(self, route: InstallRoute) -> None:
         """Runs kubeadm init on the first node, unless that is done."""
         if not self._joined(self.first):
             settings = list(
@@ -145,7 +145,7 @@ class Cluster:
             path.chmod(0o600)
         return path.read_text()
 
-    def _proxy(self, node: Node) -> None:
+    def _proxy(self, node: EmbeddedNode) -> None:
         """Configures kube-proxy on a node; it authenticates with the kubelet's certificate (see rights.yaml)."""
         self._write(node, "kube-proxy.yaml", kubeadm.proxy_settings())
 
@@ -160,7 +160,7 @@ class Cluster:
             with ThreadPoolExecutor(max_workers=len(others)) as pool:
                 list(pool.map(lambda node: self._join(node, key), others))
 
-    def _join(self, node: Node, ca_hash: str) -> None:
+    def _join(self, node: EmbeddedNode, ca_hash: str) -> None:
         self._write(node, "join.yaml", kubeadm.join_settings(node, self.first, self._token(), ca_hash))
         self._wait_for_containerd(node)
         flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight"]
@@ -176,7 +176,7 @@ class Cluster:
         """Applies the nodes' RBAC; before the add-ons, which reach the API server through kube-proxy."""
         self.kubectl("apply", "--server-side", "-f", str(HERE / "manifests" / "rights.yaml"))
 
-    def add_ons(self, route: Route, own: Sequence[str]) -> None:
+    def add_ons(self, route: InstallRoute, own: Sequence[str]) -> None:
         """Apply these files of ours and the route's ingress controller; what is there already stays as it is."""
         text = addons.manifests(route, own, control_plane=self.first.address)
         self.kubectl("apply", "--server-side", "--force-conflicts", "-f", "-", stdin=text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from holdfast_lab.embedded.layout import Node
+from holdfast_lab.embedded.layout import EmbeddedNode
 from holdfast_lab.embedded.nodes import NodeContainers
 
 
@@ -14,7 +14,7 @@ class PodmanEngine:
     machines: NodeContainers
     platform: str = "embedded"
 
-    def _nodes(self, names: Sequence[str]) -> list[Node]:
+    def _nodes(self, names: Sequence[str]) -> list[EmbeddedNode]:
         return [node for node in self.machines.nodes if node.name in names]
 
     def names(self) -> Sequence[str]:

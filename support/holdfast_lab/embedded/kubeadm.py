@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 from holdfast_lab.embedded import host
-from holdfast_lab.embedded.layout import API_PORT, DNS_SERVICE, POD_RANGE, SERVICE_RANGE, Node
+from holdfast_lab.embedded.layout import API_PORT, DNS_SERVICE, POD_RANGE, SERVICE_RANGE, EmbeddedNode
 
 Document = dict[str, Any]
 
@@ -34,7 +34,7 @@ def _arguments(**values: str) -> list[dict[str, str]]:
     return [{"name": name.replace("_", "-"), "value": value} for name, value in values.items()]
 
 
-def _registration(node: Node) -> Document:
+def _registration(node: EmbeddedNode) -> Document:
     return {
         "name": node.name,
         "criSocket": SOCKET,
@@ -44,7 +44,7 @@ def _registration(node: Node) -> Document:
     }
 
 
-def init_settings(node: Node, token: str, kubernetes: str, etcd: str) -> str:
+def init_settings(node: EmbeddedNode, token: str, kubernetes: str, etcd: str) -> str:
     """Configuration of `kubeadm init` for the first node, with the image tags of Kubernetes and etcd."""
     init = {
         "apiVersion": "kubeadm.k8s.io/v1beta4",
@@ -149,7 +149,7 @@ def kubelet_settings(nodes: int = 1) -> Document:
     }
 
 
-def join_settings(node: Node, first: Node, token: str, ca_hash: str) -> str:
+def join_settings(node: EmbeddedNode, first: EmbeddedNode, token: str, ca_hash: str) -> str:
     """Configuration of `kubeadm join` for a further node."""
     return yaml.safe_dump(
         {

@@ -25,7 +25,7 @@ HERE = Path(__file__).resolve().parent
 
 
 @dataclass(frozen=True)
-class Node:
+class EmbeddedNode:
     """A node of the cluster, by its number from 1; number 1 is the control plane."""
 
     number: int
@@ -68,6 +68,6 @@ class Folders:
     def archives(self) -> Path:
         return self.cache / "archives"
 
-    def node(self, node: Node) -> Path:
+    def node(self, node: EmbeddedNode) -> Path:
         """A node's disks, which survive a power-off."""
         return self.state / "nodes" / node.name

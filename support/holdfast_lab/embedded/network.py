@@ -6,7 +6,7 @@ import json
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.programs.commands import run
-from holdfast_lab.embedded.layout import BRIDGE, HOST_ADDRESS, NODE_RANGE, TEST_RANGE, Node
+from holdfast_lab.embedded.layout import BRIDGE, HOST_ADDRESS, NODE_RANGE, TEST_RANGE, EmbeddedNode
 
 # Any real route wins over the black hole; it catches what would leave while the bridge is gone.
 BLACKHOLE_METRIC = "4294967295"
@@ -41,13 +41,13 @@ def up() -> None:
     run(["ip", "link", "set", BRIDGE, "up"])
 
 
-def is_attached(node: Node, pid: int) -> bool:
+def is_attached(node: EmbeddedNode, pid: int) -> bool:
     """Whether a node has its interface and address, which is set last."""
     shown = run(["nsenter", "-t", str(pid), "-n", "ip", "-json", "address", "show", "eth0"], check=False).stdout
     return any(one.get("local") == node.address for card in json.loads(shown or "[]") for one in card["addr_info"])
 
 
-def attach(node: Node, pid: int) -> None:
+def attach(node: EmbeddedNode, pid: int) -> None:
     """Connects a started node to the bridge with a veth pair, as eth0 with its fixed address."""
     outside = f"hf-{node.number}"
     run(["ip", "link", "delete", outside], check=False)  # left by a node that was just killed

@@ -14,7 +14,7 @@ from pathlib import Path
 from holdfast.base.locks import alone
 from holdfast.programs.commands import run
 from holdfast_lab.embedded import network
-from holdfast_lab.embedded.layout import HERE, RUN_DIR, Folders, Node
+from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.podman import Container, Podman
 
 # What a node keeps without power: everything that Kubernetes writes. The rest of its root comes fresh at each start.
@@ -44,22 +44,22 @@ class NodeContainers:
     folders: Folders
     root: Path
     bin: Path  # the folder with the programs of Kubernetes
-    nodes: Sequence[Node]
+    nodes: Sequence[EmbeddedNode]
 
     @property
     def podman(self) -> Podman:
         return Podman(root=self.folders.state / "podman", run_root=RUN_DIR / "nodes")
 
-    def container(self, node: Node) -> Container | None:
+    def container(self, node: EmbeddedNode) -> Container | None:
         """The node's container, if there is one."""
         return self.podman.container(node.name)
 
-    def running(self) -> list[Node]:
+    def running(self) -> list[EmbeddedNode]:
         """Nodes whose first process really lives."""
         alive = {c.name for c in self.podman.containers() if c.alive}
         return [node for node in self.nodes if node.name in alive]
 
-    def start(self, nodes: Sequence[Node]) -> None:
+    def start(self, nodes: Sequence[EmbeddedNode]) -> None:
         """Start nodes (power on), each with its network; one that runs and has its network is left alone."""
         with alone(RUN_DIR / "start.lock"):  # a fault's timer and its run may both power it on
             running = self.running()
@@ -67,7 +67,7 @@ class NodeContainers:
                 list(pool.map(lambda node: self._start(node, runs=node in running), nodes))
             give_weight()
 
-    def _start(self, node: Node, *, runs: bool) -> None:
+    def _start(self, node: EmbeddedNode, *, runs: bool) -> None:
         if not runs:
             self.podman("rm", "--force", "--ignore", "--time", "0", node.name)
             self.podman(*self._create(node))
@@ -78,7 +78,7 @@ class NodeContainers:
         if not runs or not network.is_attached(node, container.pid):
             network.attach(node, container.pid)
 
-    def _create(self, node: Node) -> list[str]:
+    def _create(self, node: EmbeddedNode) -> list[str]:
         disks = self.folders.node(node)
         mounts: list[str] = []
         for name, inside in DISKS.items():
@@ -102,7 +102,7 @@ class NodeContainers:
             "--rootfs", f"{self.root}:O", *init,
         ]  # fmt: skip
 
-    def kill(self, nodes: Sequence[Node]) -> None:
+    def kill(self, nodes: Sequence[EmbeddedNode]) -> None:
         """Cut the power of nodes at once; returns when nothing of them runs any more."""
         names = [node.name for node in nodes]
         if names:

@@ -20,12 +20,12 @@ from holdfast.programs import conda
 from holdfast.programs.cache import digest
 from holdfast.programs.commands import run
 from holdfast_lab.embedded import addons, host, images, network, platform_images, routes, seed
-from holdfast_lab.embedded.cluster import Cluster
+from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.engine import PodmanEngine
-from holdfast_lab.embedded.layout import HERE, RUN_DIR, Folders, Node
+from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
 from holdfast_lab.embedded.nodes import NodeContainers
-from holdfast_lab.embedded.routes import Route
+from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
 
 DEFAULT_NODES = 3  # a failed node leaves two, so that what ran on it has somewhere to go
@@ -56,7 +56,7 @@ class EmbeddedProvider:
         return facts
 
     @property
-    def route(self) -> Route:
+    def route(self) -> InstallRoute:
         """That of the present cluster; state that names none is of a compiled one."""
         return routes.every(self.folders)[str(self._facts().get("route", Compiled.name))]
 
@@ -67,15 +67,15 @@ class EmbeddedProvider:
             folders=self.folders,
             root=Path(str(facts.get("root", ""))),
             bin=self.route.bin,
-            nodes=[Node(n) for n in range(1, number + 1)],
+            nodes=[EmbeddedNode(n) for n in range(1, number + 1)],
         )
 
-    def cluster(self) -> Cluster:
+    def cluster(self) -> EmbeddedCluster:
         """The cluster as it was made; for kubectl."""
-        return Cluster(self._containers())
+        return EmbeddedCluster(self._containers())
 
     @staticmethod
-    def _made_of(route: Route) -> str:
+    def _made_of(route: InstallRoute) -> str:
         """Digest of everything that a running cluster cannot take up later: programs and the nodes' files."""
         return digest([route.key(), HERE / "node", HERE / "kubeadm.py", HERE / "nodes.py"])
 
@@ -119,10 +119,10 @@ class EmbeddedProvider:
         machines = self._containers()
         if len(machines.running()) != nodes or not network.is_up():
             return False
-        cluster = Cluster(machines)
+        cluster = EmbeddedCluster(machines)
         return cluster.answers() and not cluster.not_ready()
 
-    def _clear_if_outdated(self, nodes: int, route: Route) -> None:
+    def _clear_if_outdated(self, nodes: int, route: InstallRoute) -> None:
         facts = self._facts()
         if facts and not facts.get("complete"):
             self.steps.say("the last `up` was interrupted; making the cluster anew")
@@ -133,7 +133,7 @@ class EmbeddedProvider:
             )
             self._remove()
 
-    def _bring_up(self, nodes: int, route: Route, of_systems: Sequence[ImageArchive]) -> None:
+    def _bring_up(self, nodes: int, route: InstallRoute, of_systems: Sequence[ImageArchive]) -> None:
         root = images.node_root(self.folders, self.steps)
         own = platform_images.own_archives(route, self.folders, self.steps)
         archives = [*own, *of_systems]
@@ -141,7 +141,7 @@ class EmbeddedProvider:
         same = again and self._facts().get("add_ons") == self._add_ons()
         self._remember(nodes, root, route, complete=again)
         machines = self._containers(nodes)
-        cluster = Cluster(machines)
+        cluster = EmbeddedCluster(machines)
         network.up()
         (RUN_DIR / "owner").write_text(str(self.folders.state))
         if not again:
@@ -179,10 +179,10 @@ class EmbeddedProvider:
 
     def _last_etcd_write(self) -> float:
         """When etcd wrote for the last time, which it does every few seconds; now if it has never run."""
-        written = (self.folders.node(Node(1)) / "etcd/member/wal").glob("*.wal")
+        written = (self.folders.node(EmbeddedNode(1)) / "etcd/member/wal").glob("*.wal")
         return max((file.stat().st_mtime for file in written), default=time.time())
 
-    def _remember(self, nodes: int, root: Path, route: Route, *, complete: bool, add_ons: str = "") -> None:
+    def _remember(self, nodes: int, root: Path, route: InstallRoute, *, complete: bool, add_ons: str = "") -> None:
         self.folders.state.mkdir(parents=True, exist_ok=True)
         facts = {
             "nodes": nodes,
@@ -229,7 +229,11 @@ class EmbeddedProvider:
         ]
         missing = ["all nodes are off"]
         if running:
-            missing = Cluster(machines).not_ready() if self.route.is_there() else ["its programs are not in the cache"]
+            missing = (
+                EmbeddedCluster(machines).not_ready()
+                if self.route.is_there()
+                else ["its programs are not in the cache"]
+            )
         summary = f"not ready: {', '.join(missing)}; `holdfast up` repairs it"
         summary = summary if missing else f"ready ({self.route.name} route)"
         return ClusterStatus(self.name, running=not missing, summary=summary, nodes=nodes)

@@ -13,7 +13,7 @@ from holdfast.programs.cache import digest
 from holdfast_lab.embedded import host, images, programs, routes, seed
 from holdfast_lab.embedded.images import BASE_IMAGE, PREFIX, Recipe
 from holdfast_lab.embedded.layout import HERE, Folders
-from holdfast_lab.embedded.routes import Route
+from holdfast_lab.embedded.routes import InstallRoute
 
 _ON_EVERY_ROUTE = (
     # Python for the NetworkPolicy agent and the volume provisioner, whose code comes in ConfigMaps.
@@ -33,8 +33,8 @@ _METRICS_SERVER = Recipe(
 
 
 def prepare(
-    tried: Sequence[Route], folders: Folders, steps: Steps, archives: Archives = tuple, *, nodes: bool = False
-) -> Route:
+    tried: Sequence[InstallRoute], folders: Folders, steps: Steps, archives: Archives = tuple, *, nodes: bool = False
+) -> InstallRoute:
     """Get the programs and images of the first of these routes that works, and the `archives` of systems.
 
     `nodes`: also the root folder and the image store for new nodes. Downloads come first, so that a refusal is told
@@ -47,7 +47,7 @@ def prepare(
         roots = [images.base_archive, *([images.node_root] if nodes else [])]
         running.extend(beside.submit(root, folders, steps) for root in roots)
 
-    def build(route: Route) -> None:
+    def build(route: InstallRoute) -> None:
         if route is not downloaded[0]:
             route.download(steps)
         route.build(steps)
@@ -77,7 +77,7 @@ def has_metrics(folders: Folders) -> bool:
     return programs.path_of(programs.METRICS_SERVER, folders).exists()
 
 
-def own_archives(route: Route, folders: Folders, steps: Steps) -> Sequence[ImageArchive]:
+def own_archives(route: InstallRoute, folders: Folders, steps: Steps) -> Sequence[ImageArchive]:
     """The images of Kubernetes and the add-ons, built if need be."""
     found = [_archive(route, folders, steps)]
     if has_metrics(folders):
@@ -86,7 +86,7 @@ def own_archives(route: Route, folders: Folders, steps: Steps) -> Sequence[Image
     return found
 
 
-def _archive(route: Route, folders: Folders, steps: Steps) -> ImageArchive:
+def _archive(route: InstallRoute, folders: Folders, steps: Steps) -> ImageArchive:
     key = digest([route.key(), HERE / "images.py", Path(__file__)])
     return images.archive(
         "platform", lambda: [*route.recipes(steps), *_ON_EVERY_ROUTE], key, folders, steps, usually_s=40

@@ -18,7 +18,7 @@ from holdfast_lab.embedded.prebuilt import Prebuilt
 VARIABLE = "HOLDFAST_ROUTE"
 
 
-class Route(Protocol):
+class InstallRoute(Protocol):
     """Kubernetes, etcd, CoreDNS and an ingress controller from one set of sources."""
 
     @property
@@ -60,13 +60,13 @@ class Route(Protocol):
         """The objects of the ingress controller; `control_plane` is that node's address, empty if it is not known."""
 
 
-def every(folders: Folders) -> dict[str, Route]:
+def every(folders: Folders) -> dict[str, InstallRoute]:
     """The routes by name, the preferred one first."""
-    both: list[Route] = [Prebuilt(folders), Compiled(folders)]
+    both: list[InstallRoute] = [Prebuilt(folders), Compiled(folders)]
     return {route.name: route for route in both}
 
 
-def candidates(kept: str, folders: Folders, say: Callable[[str], object]) -> list[Route]:
+def candidates(kept: str, folders: Folders, say: Callable[[str], object]) -> list[InstallRoute]:
     """The routes to try, in order. `kept` is the route of a cluster that exists, empty if there is none."""
     routes, wanted = every(folders), os.environ.get(VARIABLE, "")
     if wanted and wanted not in routes:
@@ -82,7 +82,9 @@ def candidates(kept: str, folders: Folders, say: Callable[[str], object]) -> lis
     return [routes[Compiled.name]]
 
 
-def from_first_that_works(routes: Sequence[Route], attempt: Callable[[Route], object], steps: Steps) -> Sequence[Route]:
+def from_first_that_works(
+    routes: Sequence[InstallRoute], attempt: Callable[[InstallRoute], object], steps: Steps
+) -> Sequence[InstallRoute]:
     """The first route with which `attempt` succeeds, and those behind it. Raises the Refusal of the last one."""
     route, *others = routes
     try:

@@ -20,7 +20,7 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
 from holdfast.runner.rbac import RIGHTS_FOR
 from holdfast_lab import kubectl
-from holdfast_lab.embedded.layout import Folders, Node
+from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 
 Json = dict[str, Any]
@@ -121,7 +121,7 @@ class Audit:
 
     def _lines(self) -> list[Json]:
         """Oldest first, whole lines only: the last one may just be in the making."""
-        audit_log = Folders.of_user().node(Node(1)) / "log" / "kubernetes" / "audit.log"  # see node/audit.yaml
+        audit_log = Folders.of_user().node(EmbeddedNode(1)) / "log" / "kubernetes" / "audit.log"  # see node/audit.yaml
         whole, _, _ = audit_log.read_text(encoding="utf-8").rpartition("\n")
         found = (json.loads(line) for line in whole.splitlines() if self.user in line)
         return [one for one in found if one["user"]["username"] == self.user]

@@ -16,7 +16,7 @@ from holdfast.observer.load import LoadPlan, LoadRun
 from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE, Source
-from holdfast_lab.embedded.layout import Node
+from holdfast_lab.embedded.layout import EmbeddedNode
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import within
 from support.tests.fakes.small_api import make_certificate, small_api
@@ -39,7 +39,7 @@ def test_load_that_one_pod_may_not_make_is_made_by_several_and_read_as_one() -> 
     cluster, source = administrator(), Source(image=OWN_IMAGE, load_per_pod=10)
     Observer(cluster).ensure(source, SOON_S)  # with the suite's namespace
     host = {"Host": load_profile("jewelry-shop").site.host}
-    plan = LoadPlan(f"http://{Node(1).address}/health/live/", rate=30, seconds=20, headers=host)
+    plan = LoadPlan(f"http://{EmbeddedNode(1).address}/health/live/", rate=30, seconds=20, headers=host)
     load = LoadRun(cluster, plan, load_generator.provide(cluster, source, Steps()), "several")
     load.start()
     try:

@@ -21,7 +21,7 @@ from holdfast_lab.sabotage import Saboteur, catalogue
 from support.tests.acceptance.conftest import BEHAVE, Ran, Run, ask_database
 
 pytestmark = pytest.mark.acceptance
-SHOP = systems.System("jewelry-shop")
+SHOP = systems.ExampleSystem("jewelry-shop")
 SHUT = catalogue(SHOP)["JS-H-15"]
 PUBLISHED = project_dir() / SHUT.profile
 

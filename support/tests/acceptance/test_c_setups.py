@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run
 from holdfast.report import folders
-from holdfast.report.verdict import Verdict
+from holdfast.report.verdict import RunVerdict
 from holdfast.runner.conclusion import verdict_of
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run
@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
 
 TAGS = {"patroni": "@smoke or @PG-110", "sentinel": "@smoke or @RD-105 or @RD-107"}
 ASYNCHRONOUS = "replicas are asynchronous"
-Outside = Callable[[str], tuple[Ran, Verdict]]
+Outside = Callable[[str], tuple[Ran, RunVerdict]]
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +38,7 @@ def outside(run: Run, tmp_path_factory: pytest.TempPathFactory) -> Outside:
     """The run of a set-up from this machine; made once, since a red verdict takes its whole time."""
 
     @cache
-    def judged(name: str) -> tuple[Ran, Verdict]:
+    def judged(name: str) -> tuple[Ran, RunVerdict]:
         folder = tmp_path_factory.mktemp(name)
         ran = run(BEHAVE, "--tags", TAGS[name], env={"HOLDFAST_PROFILE": name, "HOLDFAST_RUN_DIR": str(folder)})
         return ran, verdict_of(folder / "results")
@@ -77,7 +77,7 @@ def test_the_verdicts_on_partitions_and_drains_are_true(
 
 
 def test_the_quick_verdicts_are_the_same_inside_the_cluster(run: Run, outside: Outside) -> None:
-    def states(verdict: Verdict) -> dict[str, str]:
+    def states(verdict: RunVerdict) -> dict[str, str]:
         return {one.id: one.state for one in verdict.judged if one.id != "PG-110"}  # it is no quick one
 
     before, expected = outside("patroni")

@@ -23,7 +23,7 @@ from holdfast.observer.observer import Agent, Observer
 from holdfast.profiles.files import file_of
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.runner.conclusion import verdict_of
-from holdfast_lab.embedded.layout import HOST_ADDRESS, Node
+from holdfast_lab.embedded.layout import HOST_ADDRESS, EmbeddedNode
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.scenario.stop_conditions.prometheus import Prometheus, prometheus
@@ -115,7 +115,7 @@ def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Watched]:
         accounts.grant(way := WAY.format(host=HOST_ADDRESS, port=metrics.url.rpartition(":")[2]))
         try:
             port = accounts.administrator().get("services", "stop-test", "default")["spec"]["ports"][0]["nodePort"]
-            url, profile = f"http://{Node(1).address}:{port}", yaml.safe_load(file_of("patroni").read_text())
+            url, profile = f"http://{EmbeddedNode(1).address}:{port}", yaml.safe_load(file_of("patroni").read_text())
             profile["stop_when"] = {
                 "errors": {"url": url, "query": "last_over_time(errors[1m])", "above": 0.05},
                 "monitoring": {"url": f"{url}/-/healthy", "contains": "Healthy"},

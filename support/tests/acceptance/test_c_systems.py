@@ -18,7 +18,7 @@ from support.tests import parts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, SYSTEMS, Run
 
 pytestmark = pytest.mark.acceptance
-ROOMS = systems.System("two-rooms", SYSTEMS)
+ROOMS = systems.ExampleSystem("two-rooms", SYSTEMS)
 
 
 @pytest.fixture(scope="module")
@@ -92,7 +92,7 @@ def _all_systems(run: Run, platform: ClusterProvider, request: pytest.FixtureReq
         yield
     finally:  # the other tests need the whole machine for the shop
         for name in set(systems.known()) - {"jewelry-shop"} if room_is_needed else ():
-            delivery.remove(systems.System(name), platform)
+            delivery.remove(systems.ExampleSystem(name), platform)
 
 
 @pytest.mark.every_time

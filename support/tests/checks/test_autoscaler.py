@@ -15,7 +15,7 @@ from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import nodes
 from holdfast.checks.autoscaler import autoscaler, latency, load_peak, samples, sizes
 from holdfast.checks.autoscaler.autoscaler import PodMetrics
-from holdfast.checks.autoscaler.samples import Sample
+from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.checks.autoscaler.scaling import ScalingSettings
 from holdfast.kube import control_plane
 from holdfast.observer.load import LoadPlan, LoadResult, read_lines
@@ -133,8 +133,8 @@ def aiming_also_at(target: dict[str, Any]) -> autoscaler.AutoscalerView:
     )
 
 
-SAMPLE = Sample(10.0, 3, ["a", "b", "c"], ["a", "b", "c"], {"cpu": 0.1, "memory": 2.0**28}, 3)
-GROWN = Sample(40.0, 5, list("abcde"), list("abcde"), {"cpu": 0.8, "memory": 2.0**29}, 5)
+SAMPLE = ScalingSample(10.0, 3, ["a", "b", "c"], ["a", "b", "c"], {"cpu": 0.1, "memory": 2.0**28}, 3)
+GROWN = ScalingSample(40.0, 5, list("abcde"), list("abcde"), {"cpu": 0.8, "memory": 2.0**29}, 5)
 STORY: Any = SimpleNamespace(
     system=SimpleNamespace(profile=SHOP),
     settings=SETTINGS,

@@ -17,7 +17,7 @@ from holdfast.checks.calls import proxy_faults
 from holdfast.checks.calls.call_counts import called, count
 from holdfast.checks.calls.order import called_sequentially, held_up
 from holdfast.checks.calls.proxy import proxy_of
-from holdfast.checks.calls.traces import Span, read_spans, show_each_service
+from holdfast.checks.calls.traces import TraceSpan, read_spans, show_each_service
 from holdfast.clients.http import trace_id, traceparent
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
@@ -211,7 +211,7 @@ def span(name: str, parent: str, service: str, start: int, duration: int, **tags
     }
 
 
-def trace(*spans: dict[str, Any]) -> list[Span]:
+def trace(*spans: dict[str, Any]) -> list[TraceSpan]:
     return read_spans(
         {"spans": spans, "processes": {one["processID"]: {"serviceName": one["processID"]} for one in spans}}
     )

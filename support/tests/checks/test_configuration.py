@@ -122,7 +122,7 @@ ENVIRONMENT = {
     "SHOP_SERVICE": "django",
     "REDIS_PASSWORD": SECRETS["redis-secrets"]["password"],
 }
-ONE = in_use.Instance("cache", "redis-0", SPEC, ENVIRONMENT)
+ONE = in_use.PodEnvironment("cache", "redis-0", SPEC, ENVIRONMENT)
 SLIM = PROFILE.model_copy(
     update={"configuration": AGREED.model_copy(update={"secrets": {"redis-secrets": {"password": ["cache"]}}})}
 )

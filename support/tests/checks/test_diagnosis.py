@@ -12,7 +12,7 @@ import pytest
 
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import diagnosis
-from holdfast.checks.diagnosis import Finding
+from holdfast.checks.diagnosis import AreaDiagnosis
 from holdfast.kube.errors import NotFound, error_for
 from holdfast.report.outcome import BROKEN, FAILED, PASSED, Outcome, explained
 from holdfast.scenario.installation import Clients
@@ -235,8 +235,8 @@ def test_settings_that_cannot_be_read_are_unknown_and_never_fine() -> None:
 
 
 def test_a_diagnosis_that_says_nothing_or_too_late_does_not_match() -> None:
-    assert "says nothing" in mismatch(diagnoses.tells_how_it_is(), Finding("parts", [" "]))
-    late = Finding("parts", ["x"], [f"cause {number}" for number in range(12)])
+    assert "says nothing" in mismatch(diagnoses.tells_how_it_is(), AreaDiagnosis("parts", [" "]))
+    late = AreaDiagnosis("parts", ["x"], [f"cause {number}" for number in range(12)])
     assert "not within the first 10 lines: cause 11" in mismatch(diagnoses.tells_how_it_is(), late)
 
 

@@ -22,7 +22,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks import load_ramp
 from holdfast.checks.autoscaler import load_calibration, load_peak, samples
 from holdfast.checks.autoscaler.autoscaler import read_pod_metrics
-from holdfast.checks.autoscaler.samples import Sample
+from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.checks.quota import usage
 from holdfast.clusters import load_generator
 from holdfast.faults.intents import ByPatch
@@ -284,7 +284,9 @@ def test_an_instance_in_service_where_nobody_listens_is_told_from_one_that_is_bu
     ],
     ids=["told later than it was there", "from the beginning", "at once", "a figure in between", "the longest time"],
 )
-def test_growth_counts_from_the_demand_for_it(samples: list[Sample], size: int, until: float, waited: float) -> None:
+def test_growth_counts_from_the_demand_for_it(
+    samples: list[ScalingSample], size: int, until: float, waited: float
+) -> None:
     assert load_peak._waited(story(samples), size, until) == waited
 
 
@@ -304,7 +306,7 @@ def test_growth_counts_from_the_demand_for_it(samples: list[Sample], size: int, 
 )
 def test_a_rush_is_made_larger_by_what_the_last_figures_say(use: float, more: int) -> None:
     agreed = SHOP.autoscaler
-    seen = [Sample(float(at), 3, "abc", "abc", {"cpu": use if at > 50 else 9.0}) for at in range(60)]
+    seen = [ScalingSample(float(at), 3, "abc", "abc", {"cpu": use if at > 50 else 9.0}) for at in range(60)]
     starts = [SimpleNamespace(start=at / 20) for at in range(1200)]  # 20 a second for a minute
     run = SimpleNamespace(attempts=lambda _: starts, to_suite_time=lambda moment: moment)
     traffic: Any = SimpleNamespace(run=run, leading="goods")
@@ -330,7 +332,7 @@ def test_a_rush_begins_with_what_the_smallest_size_can_do() -> None:
     ],
     ids=["not long enough", "long enough", "replaced", "given back", "a figure that asks for more", "starting"],
 )
-def test_a_shop_is_calm_when_nothing_of_before_asks_for_more(seen: list[Sample], calm: bool) -> None:
+def test_a_shop_is_calm_when_nothing_of_before_asks_for_more(seen: list[ScalingSample], calm: bool) -> None:
     assert samples.is_calm(seen, 25.0) == calm
 
 
@@ -343,7 +345,7 @@ def test_a_shop_is_calm_when_nothing_of_before_asks_for_more(seen: list[Sample],
     ],
     ids=["of less than the present rate", "told", "grown already"],
 )
-def test_a_rush_waits_for_figures_of_its_present_rate(seen: list[Sample], told: bool) -> None:
+def test_a_rush_waits_for_figures_of_its_present_rate(seen: list[ScalingSample], told: bool) -> None:
     assert load_peak._is_told(story(seen), 130.0, seen[-1]) == told
 
 
@@ -359,7 +361,9 @@ def test_a_rush_waits_for_figures_of_its_present_rate(seen: list[Sample], told: 
     ],
     ids=["nothing", "at the end", "before, and answered", "a moment, not answered", "too eager", "nobody tells"],
 )
-def test_what_is_due_is_what_use_and_target_give_at_the_end_or_gave_when_it_grew(seen: list[Sample], due: int) -> None:
+def test_what_is_due_is_what_use_and_target_give_at_the_end_or_gave_when_it_grew(
+    seen: list[ScalingSample], due: int
+) -> None:
     assert load_peak._due(story(seen)) == due
 
 

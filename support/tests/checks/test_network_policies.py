@@ -70,18 +70,18 @@ def attempt(
     outcome: Outcome,
     said: str = "+PONG",
     seconds: float = 0.1,
-    caller: network_policies.Caller | None = None,
+    caller: network_policies.CallingContainer | None = None,
     part: str = "cache",
 ) -> network_policies.ConnectionAttempt:
-    by = caller or network_policies.Caller("the application", "application", "shop", "django-a")
+    by = caller or network_policies.CallingContainer("the application", "application", "shop", "django-a")
     return network_policies.ConnectionAttempt(
-        by, network_policies.Target(part, WAY, "redis-0"), Tried(WAY, outcome, said, seconds)
+        by, network_policies.Destination(part, WAY, "redis-0"), Tried(WAY, outcome, said, seconds)
     )
 
 
-WATCHER = network_policies.Caller("the watcher", "cache watcher", "shop", "redis-sentinel-0")
-OUTSIDER = network_policies.Caller("a probe pod", "", "elsewhere", "stranger-1")
-INSIDER = network_policies.Caller("a probe pod inside the namespace", "", "shop", "stranger-2")
+WATCHER = network_policies.CallingContainer("the watcher", "cache watcher", "shop", "redis-sentinel-0")
+OUTSIDER = network_policies.CallingContainer("a probe pod", "", "elsewhere", "stranger-1")
+INSIDER = network_policies.CallingContainer("a probe pod inside the namespace", "", "shop", "stranger-2")
 OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
 
 

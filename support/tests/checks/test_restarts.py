@@ -12,7 +12,7 @@ from holdfast.base.waiting import mismatch
 from holdfast.checks.workloads import restarts
 from holdfast.faults import history
 from holdfast.kube import Json, NotFound
-from holdfast.profiles.model import Workload
+from holdfast.profiles.model import WorkloadSection
 from holdfast.scenario.workloads import Parts
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
@@ -117,7 +117,7 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
     )
     cluster.put("pods", pod, "shop")
     cluster.put("statefulsets", {"metadata": {"name": "db"}, "spec": {"replicas": 1}}, "shop")
-    entry = Workload.model_validate({"statefulset": "db"})
+    entry = WorkloadSection.model_validate({"statefulset": "db"})
     profile: Any = fake(cluster=fake(namespace="shop"), entries={"till": entry}, entry=lambda _: entry)
     return Parts(cluster.as_cluster(), profile).state("till").complaints()
 

@@ -113,7 +113,7 @@ def test_the_cause_of_a_replacement_that_cannot_start_is_told() -> None:
 
 
 def test_every_instance_must_report_the_version() -> None:
-    matcher, told = rollout.all_report("2.0.0"), rollout.Versions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
+    matcher, told = rollout.all_report("2.0.0"), rollout.PodVersions({"a": "2.0.0", "b": "2.0.0"}, 2, [])
     assert matcher.matches(told)
     assert "b reports 1.0.0" in mismatch(matcher, replace(told, told={"a": "2.0.0", "b": "1.0.0"}))
     assert "1 of 2 pods" in mismatch(matcher, replace(told, told={"a": "2.0.0"}))

@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.checks.autoscaler.autoscaler import HpaRules
 from holdfast.checks.autoscaler.load_peak import LoadPeak
-from holdfast.checks.autoscaler.samples import Sample
+from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.checks.autoscaler.sizes import ManualScale
 from holdfast.faults.base import Injection
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS
@@ -36,13 +36,13 @@ _CROWDED = replace(GROWN, living=list("abcdef"))
 _ROOMY = replace(GROWN, desired=6, living=list("abcdef"), ready=list("abcdef"))
 
 
-def sampler(samples: Sequence[Sample], now: Sample = SAMPLE) -> Any:
+def sampler(samples: Sequence[ScalingSample], now: ScalingSample = SAMPLE) -> Any:
     """Has seen these samples, and sees `now` whenever it looks, however late it is."""
     later = replace(now, at=float("inf"))
     return SimpleNamespace(samples=samples, look=lambda: later, answered=frozenset())
 
 
-def every_second(since: int, until: int, one: Sample) -> list[Sample]:
+def every_second(since: int, until: int, one: ScalingSample) -> list[ScalingSample]:
     """The same at every second."""
     return [replace(one, at=float(at)) for at in range(since, until)]
 
@@ -53,7 +53,10 @@ def customers(*, good: int = 1200, late: float = 0.0) -> list[Any]:
 
 
 def story(
-    samples: Sequence[Sample], now: Sample = SAMPLE, looks: Sequence[Any] = (), reached: float | None = None
+    samples: Sequence[ScalingSample],
+    now: ScalingSample = SAMPLE,
+    looks: Sequence[Any] = (),
+    reached: float | None = None,
 ) -> LoadPeak:
     """A rush from 10 s to 80 s in which so much was seen."""
     found = list(looks) or customers()
@@ -77,12 +80,12 @@ def _in(system: Any, rush: LoadPeak) -> LoadPeak:
     return replace(rush, system=system)
 
 
-def grown(largest: Sample = GROWN, since: int = 40) -> list[Sample]:
+def grown(largest: ScalingSample = GROWN, since: int = 40) -> list[ScalingSample]:
     """Three instances with as much to do as for five, then so many until the end of the rush."""
     return [*every_second(5, since, _BUSY), *every_second(since, 80, largest)]
 
 
-def shrunk(*between: Sample, last: Sample = SAMPLE) -> list[Sample]:
+def shrunk(*between: ScalingSample, last: ScalingSample = SAMPLE) -> list[ScalingSample]:
     """Grown, then so from the end of the rush on, and three instances from 100 s on."""
     falling = [*every_second(80, 95, replace(GROWN, desired=4)), *between]
     return [*grown(), *falling, *every_second(100, 140, SAMPLE), replace(last, at=140.0)]

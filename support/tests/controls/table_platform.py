@@ -7,7 +7,7 @@ from dataclasses import replace
 from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.checks.volumes import Claims, DataFolder
 from holdfast.checks.web.request_logs import CustomerRequests
-from holdfast.checks.workloads.readiness import InternalAddresses, Readiness
+from holdfast.checks.workloads.readiness import InternalAddresses, WorkloadsReadiness
 from holdfast.checks.workloads.restarts import End
 from holdfast.scenario.installation import Versions
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, OK
@@ -27,7 +27,7 @@ _OPEN = attempt(CONNECTED, caller=OUTSIDER, part="database")
 
 CONTROLS: dict[str, Control] = {
     "blocked attempts": thing(ConnectionAttempts(_CLOSED), ConnectionAttempts([*_CLOSED, _OPEN])),
-    "parts": looked_at("readiness.observer_of", lambda _: [STATE], lambda _: [_HALTED], Readiness([STATE], 0)),
+    "parts": looked_at("readiness.observer_of", lambda _: [STATE], lambda _: [_HALTED], WorkloadsReadiness([STATE], 0)),
     "crashes": thing(lives(LIFE), lives(replace(LIFE, last=End("OOMKilled", 137, KILLED.at)))),
     "restarts": looked_at(
         "restarts.read_lives", lives(LIFE), Later(lives(LIFE), lives(replace(LIFE, restarts=2))), lives(LIFE)

@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base import waiting
 from holdfast.checks.cold_start import ColdStart
-from holdfast.checks.nodes import LostNode, Node
+from holdfast.checks.nodes import DoomedNode, LostNode
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer
 from holdfast.scenario.fault_injection import Injector
@@ -46,7 +46,7 @@ _MOVABLE = {"metadata": {"name": "django-1"}, "spec": {"nodeName": "n1"}}
 def lost_node(away: float = 5.0) -> LostNode:
     """The loss of "n9", of which one entrance was away for so long."""
     traffic = customers(attempts(SALES, 5.0), beside=attempts(f"{THROUGH}-n1", away))
-    return happened(LostNode(NO_WORLD, traffic, POD, Node("n9", {}), entrances=["n1"]))
+    return happened(LostNode(NO_WORLD, traffic, POD, DoomedNode("n9", {}), entrances=["n1"]))
 
 
 ON_THE_LOST_ONE = replace(STATE, pods=[replace(POD, node="n9")])

@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared
-from holdfast.scenario.refusals import Attempt, Reason, Tried
+from holdfast.scenario.refusals import Reason, RefusalAttempt, Tried
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
 from holdfast_examples.jewelry_shop.binding.sales.opening import Opening
@@ -17,9 +17,9 @@ from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, PIECE, S
 from support.tests.controls.control import Control, Later, thing
 
 
-def tried(status: int, **told: object) -> Attempt:
+def tried(status: int, **told: object) -> RefusalAttempt:
     """Something that was tried once, and answered so."""
-    return Attempt("Trying it", [Tried("it", Answer("POST", "/x", status, json.dumps(told)))])
+    return RefusalAttempt("Trying it", [Tried("it", Answer("POST", "/x", status, json.dumps(told)))])
 
 
 def refusal(reason: Reason) -> Control:
@@ -29,7 +29,7 @@ def refusal(reason: Reason) -> Control:
 
 def watched(well: Any, broken: Any) -> Control:
     """What has changed since the attempt."""
-    return thing(Attempt("Trying it", [], well, 0.05), Attempt("Trying it", [], broken, 0.05))
+    return thing(RefusalAttempt("Trying it", [], well, 0.05), RefusalAttempt("Trying it", [], broken, 0.05))
 
 
 def same(where: str, *things: Any) -> Control:

@@ -15,11 +15,13 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.rbac import Permission
-from holdfast.profiles.model import Workload
+from holdfast.profiles.model import WorkloadSection
 from support.tests.fakes.api_fake import selected
 
 Json = dict[str, Any]
-PARTS = {"database": Workload.model_validate({"statefulset": "db", "replicas": 3})}  # of the system that `shop` makes
+PARTS = {
+    "database": WorkloadSection.model_validate({"statefulset": "db", "replicas": 3})
+}  # of the system that `shop` makes
 
 
 @dataclass

@@ -14,7 +14,7 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
-from holdfast.profiles.model import Workload
+from holdfast.profiles.model import WorkloadSection
 from support.tests.fakes.faults_fakes import FakeCluster, shop, waiting_pod
 from support.tests.faults.test_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
 
@@ -176,7 +176,7 @@ def test_what_leaves_no_pod_during_a_rollout_is_named(kind: str, replicas: int, 
 
 
 def why_not(cluster: FakeCluster, **entry: Any) -> str:
-    return why_not_released(cluster.as_cluster(), "shop", Workload.model_validate(entry))
+    return why_not_released(cluster.as_cluster(), "shop", WorkloadSection.model_validate(entry))
 
 
 @pytest.mark.parametrize("kind", ["statefulsets", "daemonsets"])

@@ -23,7 +23,7 @@ from holdfast.checks.web.journeys import doing, records, repeated
 from holdfast.observer import run
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
@@ -118,7 +118,7 @@ class Scenario:
 
     def comes(self, how: str) -> Any:
         """As in the shipped promises."""
-        traffic.begin(self.world, self.world.installation.customers(how))
+        traffic_guard.begin(self.world, self.world.installation.customers(how))
         return self.world.traffic
 
     def served(self, more: int = 5) -> None:

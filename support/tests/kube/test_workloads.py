@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from holdfast.kube.workloads import instances, is_ready
-from holdfast.profiles.model import Workload
+from holdfast.profiles.model import WorkloadSection
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import needs
 from support.tests.controls.control import fake
@@ -23,8 +23,8 @@ def owned(kind: str, name: str) -> dict[str, Any]:
     return {"labels": LABELS, "ownerReferences": [{"kind": kind, "name": name}]}
 
 
-def part(kind: str) -> Workload:
-    return Workload.model_validate({kind.lower(): "till", "selector": "app in (till)"})
+def part(kind: str) -> WorkloadSection:
+    return WorkloadSection.model_validate({kind.lower(): "till", "selector": "app in (till)"})
 
 
 @pytest.mark.parametrize(

@@ -9,16 +9,16 @@ import pytest
 
 from holdfast_lab import delivery
 from holdfast_lab.capacity import SystemScheduler
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 from support.tests.acceptance.conftest import SYSTEMS
 
-SHOP, ROOMS = System("jewelry-shop"), System("two-rooms", SYSTEMS)
+SHOP, ROOMS = ExampleSystem("jewelry-shop"), ExampleSystem("two-rooms", SYSTEMS)
 
 
 def test_systems_take_turns_and_all_are_awake_at_the_end(monkeypatch: pytest.MonkeyPatch) -> None:
     done: list[str] = []
 
-    def note(word: str, of: Iterable[System]) -> None:
+    def note(word: str, of: Iterable[ExampleSystem]) -> None:
         done.extend(f"{word} {one.name}" for one in of)
 
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: note("sleep", of))

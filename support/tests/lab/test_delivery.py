@@ -22,11 +22,11 @@ from holdfast_lab import delivery, freshness, kubectl, sabotage
 from holdfast_lab.embedded import system_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.freshness import lack_of
-from holdfast_lab.systems import ALL, LABEL, System, every, named
+from holdfast_lab.systems import ALL, LABEL, ExampleSystem, every, named
 from support.tests.acceptance.conftest import SYSTEMS
 
-SHOP = System("jewelry-shop")
-ROOMS = System("two-rooms", SYSTEMS)
+SHOP = ExampleSystem("jewelry-shop")
+ROOMS = ExampleSystem("two-rooms", SYSTEMS)
 PODS = ("hall", "guest")
 
 WHOLE = {"metadata": {"name": "django", "generation": 2}, "kind": "Deployment", "spec": {"replicas": 3}}
@@ -74,7 +74,7 @@ def test_an_instance_of_before_a_power_cut_is_not_taken_for_a_running_one(monkey
 
     def lacking(since: float) -> list[str]:
         platform.status.return_value.nodes = [NodeState("holdfast-2", powered=True, detail="", since=since)]
-        system = System("jewelry-shop")
+        system = ExampleSystem("jewelry-shop")
         monkeypatch.setitem(system.delivery, "wait_for", ["Deployment/django"])
         return delivery._Delivery(system, platform).not_ready()
 
@@ -186,7 +186,7 @@ def saboteur(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> sabotage.Sa
 def test_several_variants_are_delivered_and_applied_as_one(
     asked: FakeKubectl, saboteur: sabotage.Saboteur, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    delivered: list[tuple[System, str]] = []
+    delivered: list[tuple[ExampleSystem, str]] = []
     monkeypatch.setattr(delivery, "deliver", lambda system, *_, broken="": delivered.append((system, broken)))
     known = sabotage.catalogue(SHOP)
     both = sabotage.together([known["JS-H-04"], known["JS-H-05"], known["JS-H-12"]])
@@ -257,7 +257,7 @@ def test_what_was_patched_is_removed(asked: FakeKubectl, saboteur: sabotage.Sabo
 
 
 @pytest.mark.parametrize("system", every(), ids=lambda one: one.name)
-def test_every_sabotage_can_be_done_and_breaks_promises_that_there_are(system: System, tmp_path: Path) -> None:
+def test_every_sabotage_can_be_done_and_breaks_promises_that_there_are(system: ExampleSystem, tmp_path: Path) -> None:
     for entry in sabotage.catalogue(system).values():
         assert bool(entry.steps or entry.restart) != bool(entry.overlays), entry.id
         assert all((system.folder / "sabotages" / one).is_dir() for one in entry.overlays), entry.id
@@ -268,7 +268,7 @@ def test_every_sabotage_can_be_done_and_breaks_promises_that_there_are(system: S
         assert {promises()[one].system for one in entry.must_fail} <= {*promised, "suite"}, entry.id
 
 
-def _harmless() -> list[tuple[System, sabotage.Sabotage]]:
+def _harmless() -> list[tuple[ExampleSystem, sabotage.Sabotage]]:
     found = [(system, one) for system in named(ALL) for one in sabotage.catalogue(system).values()]
     return [(system, one) for system, one in found if not one.must_fail]
 

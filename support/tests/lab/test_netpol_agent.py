@@ -12,10 +12,10 @@ import pytest
 
 from holdfast_lab.embedded.layout import HERE as HERE_OF_NODES
 from holdfast_lab.embedded.netpol import __main__, api, table
-from holdfast_lab.embedded.netpol.__main__ import Agent
+from holdfast_lab.embedded.netpol.__main__ import PolicyAgent
 from holdfast_lab.embedded.netpol.api import State
 from holdfast_lab.embedded.netpol.model import Port, read_pod
-from holdfast_lab.embedded.netpol.node import Addresses, Nft
+from holdfast_lab.embedded.netpol.node import Nft, PodAddresses
 
 HTTP = Port("http", "TCP", 8080)
 
@@ -55,7 +55,7 @@ def note(folder: Path, name: str, uid: str, address: str, interface: str = "eth0
 
 
 def test_the_machine_tells_which_pod_has_which_address(tmp_path: Path) -> None:
-    addresses = Addresses(tmp_path)
+    addresses = PodAddresses(tmp_path)
     note(tmp_path, "one", "u1", "10.1.0.2/24")
     note(tmp_path, "loop", "u1", "127.0.0.1/8", interface="lo")
     (tmp_path / "half").write_text('{"ifName": "et')
@@ -63,11 +63,11 @@ def test_the_machine_tells_which_pod_has_which_address(tmp_path: Path) -> None:
     note(tmp_path, "half", "u2", "10.1.0.3/24")
     (tmp_path / "one").unlink()
     assert addresses.read() == {"10.1.0.3": "u2"}
-    assert Addresses(tmp_path / "none").read() == {}
+    assert PodAddresses(tmp_path / "none").read() == {}
 
 
 def test_an_unchanged_folder_is_not_read_again_and_a_changed_one_is(tmp_path: Path) -> None:
-    addresses = Addresses(tmp_path)
+    addresses = PodAddresses(tmp_path)
     note(tmp_path, "one", "u1", "10.1.0.2/24")
     os.utime(tmp_path, (1.0, 1.0))  # long ago
     assert addresses.read() == {"10.1.0.2": "u1"}
@@ -81,7 +81,7 @@ def test_an_unchanged_folder_is_not_read_again_and_a_changed_one_is(tmp_path: Pa
 def test_a_note_that_was_being_written_is_read_when_it_is_whole_although_the_folder_has_not_changed(
     tmp_path: Path,
 ) -> None:
-    addresses = Addresses(tmp_path)
+    addresses = PodAddresses(tmp_path)
     (tmp_path / "half").write_text('{"ifName": "et')
     os.utime(tmp_path, (1.0, 1.0))
     assert addresses.read() == {}
@@ -142,10 +142,10 @@ class FakeNft(Nft):
 
 
 @pytest.fixture
-def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[Agent, State, FakeNft, Path]:
+def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[PolicyAgent, State, FakeNft, Path]:
     monkeypatch.setattr(__main__, "READY", tmp_path.with_suffix(".ready"))
     state, nft = State(), FakeNft()
-    return Agent("n1", state, Addresses(tmp_path), nft), state, nft, tmp_path
+    return PolicyAgent("n1", state, PodAddresses(tmp_path), nft), state, nft, tmp_path
 
 
 def told(state: State, *pods: Any, policies: Any = ()) -> None:

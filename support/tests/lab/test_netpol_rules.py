@@ -9,14 +9,16 @@ from typing import Any
 import pytest
 
 from holdfast_lab.embedded.netpol import table
-from holdfast_lab.embedded.netpol.model import Cluster, Json, Labels, Pod, Port, selects
+from holdfast_lab.embedded.netpol.model import ClusterState, Json, Labels, NetworkedPod, Port, selects
 from holdfast_lab.embedded.netpol.rules import Rules
 
 HTTP = Port("http", "TCP", 8080)
 
 
-def pod(name: str, last: int, node: str = "n1", namespace: str = "a", ports: tuple[Port, ...] = (HTTP,)) -> Pod:
-    return Pod(namespace, name, f"uid-{name}", node, f"10.1.0.{last}", {"app": name}, ports)
+def pod(
+    name: str, last: int, node: str = "n1", namespace: str = "a", ports: tuple[Port, ...] = (HTTP,)
+) -> NetworkedPod:
+    return NetworkedPod(namespace, name, f"uid-{name}", node, f"10.1.0.{last}", {"app": name}, ports)
 
 
 SERVER, FRIEND = pod("server", 2), pod("friend", 3)
@@ -26,16 +28,16 @@ TEAM_B = {"namespaceSelector": {"matchLabels": {"team": "b"}}}
 HERE = {"10.1.0.2": "uid-server", "10.1.0.3": "uid-friend"}
 
 
-def cluster(*specs: dict[str, Any], pods: tuple[Pod, ...] = PODS) -> Cluster:
+def cluster(*specs: dict[str, Any], pods: tuple[NetworkedPod, ...] = PODS) -> ClusterState:
     policies: dict[tuple[str, str], Json] = {
         ("a", f"p{number}"): {"metadata": {"namespace": "a", "name": f"p{number}"}, "spec": spec}
         for number, spec in enumerate(specs)
     }
     namespaces: dict[str, Labels] = {"a": {"team": "a"}, "b": {"team": "b"}}
-    return Cluster({one.uid: one for one in pods}, namespaces, policies)
+    return ClusterState({one.uid: one for one in pods}, namespaces, policies)
 
 
-def received(*rules: Any, pods: tuple[Pod, ...] = PODS) -> list[str] | None:
+def received(*rules: Any, pods: tuple[NetworkedPod, ...] = PODS) -> list[str] | None:
     """What the server may receive when one policy selects it with these ingress rules."""
     spec = {"podSelector": {"matchLabels": {"app": "server"}}, "policyTypes": ["Ingress"], "ingress": list(rules)}
     return rules_of(cluster(spec, pods=pods)).permits(SERVER, "Ingress")
@@ -46,7 +48,7 @@ def sent(*rules: Any) -> list[str] | None:
     return rules_of(cluster(spec)).permits(SERVER, "Egress")
 
 
-def rules_of(known: Cluster) -> Rules:
+def rules_of(known: ClusterState) -> Rules:
     return Rules(known, {uid: one.address for uid, one in known.pods.items()})
 
 
@@ -58,7 +60,7 @@ def test_a_pod_that_no_policy_selects_is_free() -> None:
     assert rules_of(cluster()).permits(SERVER, "Ingress") is None
     elsewhere = {"podSelector": {"matchLabels": {"app": "friend"}}}
     assert rules_of(cluster(elsewhere)).permits(SERVER, "Ingress") is None
-    foreign = Cluster(
+    foreign = ClusterState(
         {SERVER.uid: SERVER}, {}, {("b", "p"): {"metadata": {"namespace": "b"}, "spec": {"podSelector": {}}}}
     )
     assert rules_of(foreign).permits(SERVER, "Ingress") is None

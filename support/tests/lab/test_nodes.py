@@ -10,11 +10,11 @@ from typing import Any, cast
 import pytest
 
 from holdfast_lab.embedded import network, nodes
-from holdfast_lab.embedded.layout import Folders, Node
+from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.podman import Container, Podman
 from holdfast_lab.node_faults import ContainerNodeFaults
 
-NODE = Node(3)
+NODE = EmbeddedNode(3)
 HERE_PID = 1  # a process that lives wherever this runs
 
 

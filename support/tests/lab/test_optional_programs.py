@@ -16,7 +16,7 @@ from holdfast.runner.tags import find
 from holdfast_lab import bring_up, optional, provision, systems
 from holdfast_lab.embedded import go, programs, system_images
 from holdfast_lab.embedded.layout import Folders
-from holdfast_lab.systems import SETUPS, System
+from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests import pins
 from support.tests.patience import HUNG_S
 
@@ -130,9 +130,9 @@ def test_a_run_beyond_the_smoke_fetches_what_its_scenarios_need(profile, words, 
 @pytest.mark.parametrize(("system", "name"), [("hello-dd", "jaeger"), ("bud-stack", "dapr")])
 def test_a_system_is_delivered_without_a_program_until_it_is_added(system, name):
     def delivered():
-        with System(system).with_variants() as folder:
+        with ExampleSystem(system).with_variants() as folder:
             taken_out = f"without/{name}" in (folder / "kustomization.yaml").read_text()
-        return not taken_out, f"common-{name}" in system_images._builders(System(system).folder, Steps())
+        return not taken_out, f"common-{name}" in system_images._builders(ExampleSystem(system).folder, Steps())
 
     assert delivered() == (False, False)
     add(name)
@@ -140,9 +140,9 @@ def test_a_system_is_delivered_without_a_program_until_it_is_added(system, name)
 
 
 def test_nobody_waits_for_a_part_that_is_taken_out():
-    assert "Deployment/trace-store" not in System("hello-dd").parts
+    assert "Deployment/trace-store" not in ExampleSystem("hello-dd").parts
     add("jaeger")
-    assert "Deployment/trace-store" in System("hello-dd").parts
+    assert "Deployment/trace-store" in ExampleSystem("hello-dd").parts
 
 
 @pytest.mark.parametrize(
@@ -159,7 +159,7 @@ def test_a_scenario_is_skipped_with_the_command_that_adds_its_program(profile, t
 
 def test_a_set_up_whose_program_cannot_be_had_is_skipped_and_the_others_run(proxy):
     proxy[0].set()
-    cnpg, patroni = System("cnpg", SETUPS), System("patroni", SETUPS)
+    cnpg, patroni = ExampleSystem("cnpg", SETUPS), ExampleSystem("patroni", SETUPS)
     assert bring_up.deliverable([cnpg, patroni], MagicMock(), Steps()) == [patroni]
     features = [MagicMock(subject=Subject(name)) for name in ("cnpg", "patroni")]
     for feature in features:

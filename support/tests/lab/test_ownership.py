@@ -10,10 +10,10 @@ from holdfast.profiles import load_profile
 from holdfast.runner import run
 from holdfast_lab import delivery, kubectl, systems
 from holdfast_lab.embedded.platform import EmbeddedProvider
-from holdfast_lab.systems import LABEL, SETUPS, System
+from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
 from support.tests.lab.test_delivery import FakeKubectl
 
-PATRONI = System("patroni", SETUPS)
+PATRONI = ExampleSystem("patroni", SETUPS)
 THEIRS = {"kind": "StatefulSet", "metadata": {"name": "orders"}, "spec": {"replicas": 3}}
 
 

@@ -17,8 +17,8 @@ from holdfast.clusters.base import ImageArchive
 from holdfast.programs import cache, commands
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab.embedded import host, kubeadm, network, readiness
-from holdfast_lab.embedded.cluster import Cluster
-from holdfast_lab.embedded.layout import Folders, Node
+from holdfast_lab.embedded.cluster import EmbeddedCluster
+from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
 
 NOW = 1_760_000_000.0  # some moment of the wall clock
@@ -91,7 +91,7 @@ def test_the_machines_share_what_the_host_has(monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_nodes_have_fixed_names_and_addresses() -> None:
-    assert (Node(2).name, Node(2).address) == ("holdfast-2", "198.18.0.12")
+    assert (EmbeddedNode(2).name, EmbeddedNode(2).address) == ("holdfast-2", "198.18.0.12")
 
 
 def test_an_unknown_platform_is_refused() -> None:
@@ -186,7 +186,7 @@ def test_an_image_is_imported_again_when_its_layers_vanish_meanwhile(
         return ""
 
     node, archive = MagicMock(), ImageArchive(Path("shop.tar"), "d1")
-    cluster = Cluster(MagicMock(podman=MagicMock(exec=command)))
+    cluster = EmbeddedCluster(MagicMock(podman=MagicMock(exec=command)))
     with contextlib.nullcontext() if good else pytest.raises(CommandFailed):
         cluster._import(node, archive)
     assert len(calls) == times
@@ -203,7 +203,7 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
     machines = MagicMock(podman=MagicMock(return_value="v2", exec=command), nodes=[MagicMock()])
     machines.folders.node.return_value = tmp_path
     (tmp_path / "containerd").mkdir()
-    cluster = Cluster(machines)
+    cluster = EmbeddedCluster(machines)
     old, new, other = (ImageArchive(Path(f"{name}.tar"), "") for name in ("shop-0a", "shop-1b", "shop-front-0a"))
     for archive in (old, other, old, new, new, other, old):
         cluster.load([archive])
@@ -213,7 +213,7 @@ def test_going_back_to_an_earlier_image_of_the_same_name_imports_it_again(tmp_pa
 def test_the_last_sign_of_a_cluster_is_what_etcd_wrote_last(tmp_path: Path) -> None:
     platform = EmbeddedProvider(Folders(tmp_path / "cache", tmp_path))
     assert platform._last_etcd_write() == pytest.approx(time.time(), abs=60)
-    wal = platform.folders.node(Node(1)) / "etcd/member/wal"
+    wal = platform.folders.node(EmbeddedNode(1)) / "etcd/member/wal"
     wal.mkdir(parents=True)
     for name, written in (("0.wal", 1000), ("1.wal", 2000), ("1.tmp", 3000)):
         (wal / name).touch()

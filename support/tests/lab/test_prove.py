@@ -18,7 +18,7 @@ from holdfast.clusters import choice
 from holdfast.report import folders
 from holdfast.runner import run
 from holdfast_lab import bring_up, delivery, prove
-from holdfast_lab.prove import Outcome, judge, judge_harmless, outcomes, runs, variants
+from holdfast_lab.prove import PromiseOutcome, judge, judge_harmless, outcomes, runs, variants
 from holdfast_lab.sabotage import Sabotage
 from support.tests.acceptance.conftest import SYSTEMS
 
@@ -26,25 +26,27 @@ BROKEN = Sabotage("JS-S-99", "stock is kept", "live", ["JS-206"], "stock unchang
 
 
 def test_red_with_the_cause_is_caught() -> None:
-    seen = {"JS-206": Outcome(["failed"], ["The sale of Anna: Stock unchanged after\na confirmed sale (10 pieces)."])}
+    seen = {
+        "JS-206": PromiseOutcome(["failed"], ["The sale of Anna: Stock unchanged after\na confirmed sale (10 pieces)."])
+    }
     assert judge(BROKEN, seen, ["JS-206"]) == []
 
 
 @pytest.mark.parametrize(
     ("outcome", "complaint"),
     [
-        (Outcome(["passed"], []), "JS-206 stayed passed"),
-        (Outcome(["broken"], []), "JS-206 stayed broken"),
-        (Outcome(["skipped"], []), "JS-206 stayed skipped"),
+        (PromiseOutcome(["passed"], []), "JS-206 stayed passed"),
+        (PromiseOutcome(["broken"], []), "JS-206 stayed broken"),
+        (PromiseOutcome(["skipped"], []), "JS-206 stayed skipped"),
         (None, "JS-206 stayed unchecked"),
     ],
 )
-def test_everything_but_failed_is_not_caught(outcome: Outcome | None, complaint: str) -> None:
+def test_everything_but_failed_is_not_caught(outcome: PromiseOutcome | None, complaint: str) -> None:
     assert complaint in judge(BROKEN, {"JS-206": outcome} if outcome else {}, ["JS-206"])
 
 
 def test_red_without_the_cause_is_not_caught() -> None:
-    complaints = judge(BROKEN, {"JS-206": Outcome(["failed"], ["something is wrong"])}, ["JS-206"])
+    complaints = judge(BROKEN, {"JS-206": PromiseOutcome(["failed"], ["something is wrong"])}, ["JS-206"])
     assert complaints == ["no message names the cause 'stock unchanged after a confirmed sale' in its first 10 lines"]
 
 
@@ -58,10 +60,10 @@ def test_results_are_read_per_promise(tmp_path: Path) -> None:
 
 
 def test_a_harmless_variant_leaves_everything_green() -> None:
-    seen = {"JS-206": Outcome(["passed", "skipped"])}
+    seen = {"JS-206": PromiseOutcome(["passed", "skipped"])}
     assert judge_harmless(seen, code=0) == []
     assert judge_harmless(seen, code=3) == ["the run ended with 3"]
-    assert judge_harmless(seen | {"JS-207": Outcome(["passed", "broken"])}, code=1) == ["JS-207 is broken"]
+    assert judge_harmless(seen | {"JS-207": PromiseOutcome(["passed", "broken"])}, code=1) == ["JS-207 is broken"]
 
 
 def test_the_id_of_a_sabotage_tells_its_system(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -165,7 +167,7 @@ def test_a_part_of_the_scenarios_can_be_run_and_is_no_proof(told: list[str]) -> 
 def test_when_several_together_are_red_each_is_to_be_tried_alone(
     told: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(prove, "outcomes", lambda _: {"JS-206": Outcome(["passed", "failed"], ["why"])})
+    monkeypatch.setattr(prove, "outcomes", lambda _: {"JS-206": PromiseOutcome(["passed", "failed"], ["why"])})
     assert prove.prove(["JS-H-12", "JS-H-06"]) == 1
     assert told.index("add metrics-server") < told.index("deliver"), "a skipped scenario proves nothing"
     said = capsys.readouterr().err

@@ -21,13 +21,13 @@ from holdfast.profiles.actions import placeholders
 from holdfast_lab import delivery, kubectl, manifests, systems
 from holdfast_lab.embedded import system_images
 from holdfast_lab.embedded.platform import EmbeddedProvider
-from holdfast_lab.systems import ALL, LABEL, SETUPS, System
+from holdfast_lab.systems import ALL, LABEL, SETUPS, ExampleSystem
 
 SETUP = pytest.mark.parametrize("setup", systems.named(ALL, SETUPS), ids=lambda one: one.name)
 Object = dict[str, Any]
 
 
-def _files(setup: System) -> Iterator[Object]:
+def _files(setup: ExampleSystem) -> Iterator[Object]:
     """Every object of the set-up, and every patch of one."""
     return _in_folder(setup.kustomization)
 
@@ -43,7 +43,7 @@ def _in_folder(folder: Path) -> Iterator[Object]:
         yield {"kind": "ConfigMap", "metadata": {"name": made["name"]}}
 
 
-def _workloads(setup: System) -> dict[str, Object]:
+def _workloads(setup: ExampleSystem) -> dict[str, Object]:
     """Whatever has instances, by kind and name; the kind Cluster is that of an operator, who makes the pods himself."""
     kinds = ("Deployment", "StatefulSet", "Cluster")
     found = [one for one in _files(setup) if one.get("kind") in kinds and one["metadata"]["name"] != "any"]
@@ -71,13 +71,13 @@ def _added(files: Iterable[Object], key: str) -> list[Object]:
     return [one for patch in files if patch.get("path") == f"/spec/template/spec/{key}" for one in patch["value"]]
 
 
-def _containers(setup: System, workload: Object) -> list[Object]:
+def _containers(setup: ExampleSystem, workload: Object) -> list[Object]:
     pod = workload["spec"].get("template", {"spec": {"containers": [workload["spec"]]}})["spec"]
     return pod.get("containers") or _added(_files(setup), "containers")
 
 
 @SETUP
-def test_its_profile_describes_what_is_delivered(setup: System) -> None:
+def test_its_profile_describes_what_is_delivered(setup: ExampleSystem) -> None:
     profile, workloads = load_profile(setup.name), _workloads(setup)
     assert profile.cluster.namespace == setup.namespace
     services = {one["metadata"]["name"] for one in _files(setup) if one.get("kind") == "Service"}
@@ -92,7 +92,7 @@ def test_its_profile_describes_what_is_delivered(setup: System) -> None:
 
 
 @SETUP
-def test_a_delivery_waits_for_every_workload(setup: System) -> None:
+def test_a_delivery_waits_for_every_workload(setup: ExampleSystem) -> None:
     made = {
         f"Pod/{one['metadata']['name']}-{number}": name
         for name, one in _workloads(setup).items()
@@ -103,7 +103,7 @@ def test_a_delivery_waits_for_every_workload(setup: System) -> None:
 
 
 @SETUP
-def test_whatever_a_pod_takes_is_there(setup: System) -> None:
+def test_whatever_a_pod_takes_is_there(setup: ExampleSystem) -> None:
     files = list(_files(setup))
     taken = {(one["name"], one["key"]) for one in _named(files, "secretKeyRef")}
     whole = [one["name"] for one in _named(files, "secret") if "name" in one]  # an operator takes all of it
@@ -126,7 +126,7 @@ def test_whatever_a_pod_takes_is_there(setup: System) -> None:
 
 
 @SETUP
-def test_it_is_small_enough_to_live_beside_a_reference_system(setup: System) -> None:
+def test_it_is_small_enough_to_live_beside_a_reference_system(setup: ExampleSystem) -> None:
     asked = [
         int(container["resources"]["requests"]["cpu"].removesuffix("m")) * _size(one)
         for one in _workloads(setup).values()
@@ -142,11 +142,11 @@ def test_nobody_who_does_not_name_a_setup_means_it() -> None:
 
 
 def test_a_setup_is_found_by_its_name_and_where_it_lives() -> None:
-    patroni = System("patroni", SETUPS)
-    assert systems.among(["patroni", "postgres", "jewelry-shop"]) == [patroni, System("jewelry-shop")]
+    patroni = ExampleSystem("patroni", SETUPS)
+    assert systems.among(["patroni", "postgres", "jewelry-shop"]) == [patroni, ExampleSystem("jewelry-shop")]
     assert systems.living_in("databases") == patroni
     assert patroni.option == "--with patroni"
-    assert systems.living_in("jewelry-shop") == System("jewelry-shop")
+    assert systems.living_in("jewelry-shop") == ExampleSystem("jewelry-shop")
     assert systems.living_in("somebody-elses") is None
 
 
@@ -167,7 +167,7 @@ def test_an_unknown_setup_is_refused_with_those_that_there_are(capsys: pytest.Ca
     ],
 )
 def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    built: list[System] = []
+    built: list[ExampleSystem] = []
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
     monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
     monkeypatch.setattr(delivery, "archives", lambda wanted, *_: built.extend(wanted))
@@ -178,12 +178,12 @@ def test_only_what_is_named_is_built(words: str, names: str, monkeypatch: pytest
 
 
 def test_a_setup_is_removed_without_its_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    removed: list[System] = []
+    removed: list[ExampleSystem] = []
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path / "state"))
     monkeypatch.setattr(delivery, "remove", lambda one, _: removed.append(one))
     monkeypatch.setattr(EmbeddedProvider, "down", lambda *_, **__: pytest.fail("the cluster is to stay"))
     assert cli.main(["down", "--with", "patroni"]) == ExitCode.OK
-    assert removed == [System("patroni", SETUPS)]
+    assert removed == [ExampleSystem("patroni", SETUPS)]
 
 
 def test_the_status_says_who_is_there_and_who_sleeps(
@@ -209,8 +209,8 @@ def test_setups_that_are_not_wanted_sleep(monkeypatch: pytest.MonkeyPatch) -> No
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: done.extend(f"sleep {one.name}" for one in of))
     monkeypatch.setattr(delivery, "deliver", lambda one, *_: done.append(f"deliver {one.name}"))
     monkeypatch.setattr(delivery._Delivery, "is_well", lambda _: False)
-    patroni, others = System("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
-    delivery.deliver_all([System("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
+    patroni, others = ExampleSystem("patroni", SETUPS), [name for name in systems.known(SETUPS) if name != "patroni"]
+    delivery.deliver_all([ExampleSystem("jewelry-shop"), patroni], EmbeddedProvider(), Steps())
     assert done == [*(f"sleep {name}" for name in others), "deliver jewelry-shop", "deliver patroni"]
 
 
@@ -224,7 +224,7 @@ def test_an_operator_goes_to_sleep_before_the_pods_that_it_would_make_anew(monke
         return json.dumps({"items": [operator]})
 
     monkeypatch.setattr(kubectl, "run", answer)
-    delivery.put_to_sleep([System("cnpg", SETUPS)], EmbeddedProvider(), Steps())
+    delivery.put_to_sleep([ExampleSystem("cnpg", SETUPS)], EmbeddedProvider(), Steps())
     first, then = asked[-2:]
     assert "wait --for=delete pods operator --timeout" in first
     assert "delete pods --ignore-not-found orders-1 orders-2 orders-3" in then

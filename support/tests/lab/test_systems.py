@@ -17,20 +17,20 @@ from holdfast_lab import delivery, systems
 from holdfast_lab.embedded import images, programs, system_images
 from holdfast_lab.embedded.layout import Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 from support.tests.acceptance.conftest import SYSTEMS
 
 
 def test_a_system_is_chosen_by_its_name_or_all_are() -> None:
-    assert systems.named("jewelry-shop") == [System("jewelry-shop")]
-    assert systems.named("all", SYSTEMS) == [System("two-rooms", SYSTEMS)]
+    assert systems.named("jewelry-shop") == [ExampleSystem("jewelry-shop")]
+    assert systems.named("all", SYSTEMS) == [ExampleSystem("two-rooms", SYSTEMS)]
     with pytest.raises(Refusal, match="Choose one of: two-rooms, all") as refused:
         systems.named("jewelry-shop", SYSTEMS)
     assert refused.value.exit_code == ExitCode.UNKNOWN_SYSTEM
 
 
 def test_variants_are_put_on_top_of_the_manifests() -> None:
-    with System("jewelry-shop").as_variant("JS-H-05", "JS-H-06", "JS-H-12").with_variants() as folder:
+    with ExampleSystem("jewelry-shop").as_variant("JS-H-05", "JS-H-06", "JS-H-12").with_variants() as folder:
         made = yaml.safe_load((folder / "kustomization.yaml").read_text())
         (manifests,), layers = made["resources"], [(folder / layer).resolve().name for layer in made["components"]]
         assert (folder / manifests / "kustomization.yaml").exists()
@@ -39,7 +39,7 @@ def test_variants_are_put_on_top_of_the_manifests() -> None:
 
 
 def test_a_profile_has_what_all_variants_say_differently(tmp_path: Path) -> None:
-    shop = System("jewelry-shop")
+    shop = ExampleSystem("jewelry-shop")
     assert shop.as_variant("JS-H-12").profile(tmp_path) == "jewelry-shop"
     usual, changed = load_profile(shop.name), load_profile(shop.as_variant("JS-H-05", "JS-H-14").profile(tmp_path))
     assert (changed.cluster.namespace, changed.own["served_by_header"]) == ("jewelry-shop-b", False)
@@ -47,7 +47,7 @@ def test_a_profile_has_what_all_variants_say_differently(tmp_path: Path) -> None
 
 
 def test_only_reference_systems_are_delivered() -> None:
-    assert systems.among(["orders", "jewelry-shop", "all", "/home/me/orders.yaml"]) == [System("jewelry-shop")]
+    assert systems.among(["orders", "jewelry-shop", "all", "/home/me/orders.yaml"]) == [ExampleSystem("jewelry-shop")]
 
 
 def test_a_cluster_tells_which_systems_live_in_it() -> None:
@@ -62,10 +62,10 @@ def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch
         return ImageArchive(folders.archives / f"{name}-{key}.tar", key)
 
     monkeypatch.setattr(images, "archive", built)
-    shop = [System("jewelry-shop")]
+    shop = [ExampleSystem("jewelry-shop")]
     found = delivery.archives(shop * 2, EmbeddedProvider(), Steps())
     assert [archive.family for archive in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
-    assert system_images.archives(System("two-rooms", SYSTEMS).folder, Steps()) == []
+    assert system_images.archives(ExampleSystem("two-rooms", SYSTEMS).folder, Steps()) == []
 
 
 def test_an_image_is_made_anew_when_the_common_one_below_it_changes(tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab.embedded.cluster import Cluster
+from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.thin_archive import BLOBS, for_store
 
 TAGS = ["docker.io/a/shop:1", "docker.io/a/shop:blue"]
@@ -59,5 +59,5 @@ def test_the_whole_archive_follows_when_a_layer_was_collected_meanwhile(archive,
     machines = MagicMock()
     machines.folders.node.return_value = store.parent
     machines.podman.exec.side_effect = [CommandFailed(["ctr"], 1, "content digest sha256:ab: not found"), ""]
-    Cluster(machines)._import(MagicMock(), ImageArchive(archive, ""))
+    EmbeddedCluster(machines)._import(MagicMock(), ImageArchive(archive, ""))
     assert [call.args[1][-1].endswith("/shop.tar") for call in machines.podman.exec.call_args_list] == [False, True]

@@ -21,7 +21,7 @@ from holdfast.observer.agent.names import RecentNames
 from holdfast.observer.agent.pace import Pace
 from holdfast.observer.observer import Observer
 from holdfast.report.folders import RUN_DIR_VARIABLE
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic, traffic_guard
 from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
@@ -153,7 +153,7 @@ def limited(tmp_path, monkeypatch):
 
 def look(world, needed):
     looking = world.installation.customers("looking at pages")
-    traffic.begin(world, replace(looking, needed=needed, needed_in_release=needed, needed_in_effect=5))
+    traffic_guard.begin(world, replace(looking, needed=needed, needed_in_release=needed, needed_in_effect=5))
     return world.traffic
 
 

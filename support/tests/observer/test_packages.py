@@ -11,7 +11,7 @@ from ref_testing import PYTHON
 
 from holdfast.faults import janitor
 from holdfast.observer import agents
-from holdfast.observer.workload import Workload
+from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles.observer import Source
 from support.tests.fakes.observers_fakes import played
 
@@ -30,7 +30,7 @@ asyncio.run(story())
 """
 
 
-def alone(workload: Workload, folder: Path, *words: str) -> str:
+def alone(workload: OwnWorkload, folder: Path, *words: str) -> str:
     """What Python writes when it has only what is mounted into the pod at `folder`."""
     *_, config_map, _ = workload._objects(Source())
     folder.mkdir()

@@ -141,7 +141,7 @@ def test_a_profile_may_promise_nothing_but_its_own_features(tmp_path: Path) -> N
 
 def test_what_can_mean_only_one_thing_is_understood() -> None:
     assert model.Web(url="https://example.org/").host == "example.org"
-    assert model.Workload.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
+    assert model.WorkloadSection.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
     operated = PostgresSection.model_validate({"cnpg": {"cluster": "orders"}, "account": {"secret": "a/b"}})
     assert list(operated.services) == ["orders-rw"]
 

@@ -6,6 +6,7 @@ import ast
 import re
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache
+from graphlib import CycleError, TopologicalSorter
 from pathlib import PurePosixPath as Name
 
 import pytest
@@ -17,15 +18,12 @@ Files = Mapping[str, str]  # path below support/, or below the checkout for step
 # Low to high. A module imports only from its own folder and from lower layers, not from a neighbour.
 _LAYERS = (
     "base",
-    "kube findings",
+    "kube findings programs verdicts",
     "clients profiles",
     "observer",
     "clusters",
     "faults report",
     "scenario",
-    "workloads quota calls",
-    "autoscaler web",
-    "configuration",
     "discovery",
     "stores",
     "checks",
@@ -44,7 +42,6 @@ _MAY_NAME_STORES = {
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
     "holdfast/observer/agent/queries.py": "answers them; RESP is a wire protocol, as HTTP and gRPC are",
     "holdfast/observer/agent/resp.py": "the RESP client",
-    "holdfast_lab/embedded/programs.py": "the Go packages that the embedded cluster compiles",
 }
 _FILE = 400  # lines
 
@@ -75,7 +72,7 @@ def _kinds(files: Files) -> list[Name]:
 
 @cache
 def _imports(path: str, text: str) -> list[Name]:
-    """As paths. An import under TYPE_CHECKING does not count: a seam must name the type that plugs into it."""
+    """As paths. Those inside functions and under TYPE_CHECKING count, too."""
 
     def below(node: ast.AST) -> Iterator[str]:
         for child in ast.iter_child_nodes(node):
@@ -84,8 +81,6 @@ def _imports(path: str, text: str) -> list[Name]:
             elif isinstance(child, ast.ImportFrom):
                 package = Name(path).parts[: -child.level] if child.level else ()
                 yield from (".".join([*package, *filter(None, [child.module]), alias.name]) for alias in child.names)
-            elif isinstance(child, ast.If) and ast.unparse(child.test) == "TYPE_CHECKING":
-                yield from below(ast.Module(child.orelse, []))
             elif not isinstance(child, ast.expr):
                 yield from below(child)
 
@@ -126,6 +121,21 @@ def upward_imports(files: Files) -> Iterator[str]:
             wrong = package.startswith("holdfast_") or package in ("steps", "support")
         if wrong and not path.is_relative_to(_TEMPLATE):
             yield f"{path} imports {imported}"
+
+
+def cycles(files: Files) -> list[str]:
+    """Between modules, so also within a folder."""
+    sources = {**_below(files, "holdfast/"), **_below(files, "holdfast_lab/")}
+    modules = {path.removesuffix(".py").removesuffix("/__init__"): path for path in sources}
+    graph = {}
+    for module, path in modules.items():
+        homes = (str(one if str(one) in modules else one.parent) for one in _imports(path, sources[path]))
+        graph[module] = set() if path.startswith(_TEMPLATE) else set(homes) - {module}
+    try:
+        TopologicalSorter(graph).prepare()
+    except CycleError as error:
+        return [" imports ".join(reversed(error.args[1]))]
+    return []
 
 
 def foreign_examples(files: Files) -> Iterator[str]:
@@ -181,6 +191,9 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (upward_imports, "holdfast/base/new.py", "from ..kube import client"),
     (upward_imports, "holdfast/checks/new.py", "from holdfast import then"),
     (upward_imports, "holdfast/runner/new.py", "import holdfast_examples"),
+    (upward_imports, "holdfast/runner/new.py", "from holdfast_lab import delivery"),
+    (upward_imports, "holdfast/scenario/new.py", "if TYPE_CHECKING:\n    from holdfast.stores.store import Store"),
+    (cycles, "holdfast/stores/redis/new.py", "if TYPE_CHECKING:\n    from . import kind"),
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast_examples.hello_dd import binding"),
     (foreign_examples, "holdfast_examples/common/binding/new.py", "from holdfast_examples import svetu"),
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from steps import svetu_steps"),
@@ -208,6 +221,7 @@ def test_a_breach_is_found(rule: Rule, path: str, text: str) -> None:
     # Only the files that tell which stores and examples there are: the whole checkout would take a second each.
     markers = ("/kind.py", "/binding/system.py", "/sabotages/catalogue.yaml")
     few = {name: text for name, text in checkout().items() if name.endswith(markers)}
+    few["holdfast/stores/redis/kind.py"] += "from . import new\n"
     assert set(rule({**few, path: text})) - set(rule(few))
 
 

@@ -13,7 +13,7 @@ from holdfast.base.paths import shipped_dir
 from holdfast.report import changes, first_page
 from holdfast.report.labels import description_of
 from holdfast.report.metrics import read_use
-from holdfast.report.outages import Outage
+from holdfast.report.outages import PublishedOutage
 from holdfast.report.summary import summary
 from holdfast.runner.agreed_limits import apply_limits
 from holdfast.runner.conclusion import verdict_of
@@ -31,7 +31,9 @@ def run(tmp_path, monkeypatch):
         day = next(days)
         (folder := tmp_path / str(day)).mkdir()
         for who, bounds in (ways or {"writes": away}).items():
-            (folder / who).write_text(json.dumps(asdict(Outage(who, *bounds, 30, 100, one_of_several=bool(ways)))))
+            (folder / who).write_text(
+                json.dumps(asdict(PublishedOutage(who, *bounds, 30, 100, one_of_several=bool(ways))))
+            )
         attached = [{"name": "How long customers waited", "source": who} for who in ways or ["writes"]]
         labels = {"requirement": "PG-102", "subject": subject, "epic": "postgres"}
         told = {

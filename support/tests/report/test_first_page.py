@@ -11,15 +11,15 @@ import pytest
 from holdfast.base.catalogue import Promise
 from holdfast.report.first_page import render
 from holdfast.report.metrics import Answers, Use, Used
-from holdfast.report.outages import Failure, Outage, read_failures
-from holdfast.report.verdict import Result, Verdict, judge
+from holdfast.report.outages import Failure, PublishedOutage, read_failures
+from holdfast.report.verdict import Result, RunVerdict, judge
 from holdfast.verdicts.recovery_budget import budget
 
 PROMISES = {
     "JS-1": Promise("JS-1", "Sales go on within 30 seconds.", "Database", "disruptive", system="shop"),
     "JS-2": Promise("JS-2", "No <ring> is lost.", "Stock", "none", system="shop"),
 }
-WAITED = Outage("sales at the entrance", 20.1, 20.4, 30.0, tried=400)
+WAITED = PublishedOutage("sales at the entrance", 20.1, 20.4, 30.0, tried=400)
 ANSWERS = [
     Answers("sales", "in normal operation", 20.0, 0, {20: 380, 100: 20}),
     Answers("sales", "while something was broken", 40.0, 8, {20: 390, 3000: 2}),
@@ -35,11 +35,11 @@ LOST = replace(
 )
 
 
-def verdict(*results: Result) -> Verdict:
+def verdict(*results: Result) -> RunVerdict:
     return judge({one.id: one.system for one in PROMISES.values()}, {"JS-1": 1, "JS-2": 1}, results)
 
 
-def page(*results: Result, outage: Outage | None = None) -> str:
+def page(*results: Result, outage: PublishedOutage | None = None) -> str:
     failures = [Failure("the database crashes", KEPT, outage)] if outage else []
     return render(verdict(*results), PROMISES, failures, ANSWERS, USED).split("</style>")[1]
 
@@ -95,7 +95,7 @@ def test_the_headline_is_true_for_every_run(results: list[Result], headline: str
     ],
 )
 def test_each_failure_shows_how_long_customers_waited_beside_the_promise(
-    outage: Outage, style: str, words: str
+    outage: PublishedOutage, style: str, words: str
 ) -> None:
     told = page(KEPT, outage=outage)
     assert "The database crashes" in told

@@ -16,7 +16,7 @@ from holdfast.base.paths import project_dir
 from holdfast.report import catalogue_page
 from holdfast.report.catalogue_page import Breakage, Entry
 from holdfast.report.proofs import Proof, keep_proof, read_proofs
-from holdfast.report.verdict import Judged, Result, Verdict, judge, read_results
+from holdfast.report.verdict import Judged, Result, RunVerdict, judge, read_results
 from holdfast.runner import conclusion
 
 
@@ -24,7 +24,7 @@ def result(status: str, *ids: str, message: str = "") -> Result:
     return Result(f"{status} {ids}", status, ids, message, folder="shop", subject="shop")
 
 
-def verdict(*results: Result, written: Mapping[str, int] | None = None) -> Verdict:
+def verdict(*results: Result, written: Mapping[str, int] | None = None) -> RunVerdict:
     return judge({"JS-1": "shop", "JS-2": "shop", "PG-1": "postgres"}, written or {"JS-1": 1, "JS-2": 2}, results)
 
 

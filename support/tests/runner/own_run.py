@@ -14,7 +14,7 @@ from pathlib import Path
 from holdfast.base.errors import ExitCode
 from holdfast.base.settings import new_run
 from holdfast.report import folders
-from holdfast.report.verdict import Verdict, judge, read_results
+from holdfast.report.verdict import RunVerdict, judge, read_results
 from holdfast.runner import conclusion
 
 _SUMMARY = re.compile(r"^(\d+) scenarios? passed(.*)$", re.MULTILINE)
@@ -31,7 +31,7 @@ class OwnRun:
     folder: str  # name of the folder with its results
     statuses: Mapping[str, int]  # results of its report, by status
     told: str  # what its report says of the promises
-    verdict: Verdict
+    verdict: RunVerdict
 
     def disagreements(self) -> list[str]:
         """Where report, summary and exit code do not say the same of every promise and of the run."""

@@ -9,7 +9,7 @@ import pytest
 from holdfast.base.waiting import Broken
 from holdfast.report import outages as published
 from holdfast.report.charts import FAIL, LOST, _brackets
-from holdfast.report.outages import Outage, length_of
+from holdfast.report.outages import PublishedOutage, length_of
 from holdfast.scenario import judgement, lost_writes
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.outages import publish
@@ -30,7 +30,7 @@ def report(monkeypatch):
     made = SimpleNamespace(rows=[], charts=[], figures=[])
 
     def attach(_, told):
-        made.rows += [Outage(**one) for one in (told if isinstance(told, list) else [told])]
+        made.rows += [PublishedOutage(**one) for one in (told if isinstance(told, list) else [told])]
 
     monkeypatch.setattr(published, "attach_json", attach)
     monkeypatch.setattr(judgement, "failover_chart", lambda chart: made.charts.append(chart) or "")

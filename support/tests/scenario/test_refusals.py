@@ -11,8 +11,8 @@ from holdfast.base.waiting import Broken, Unknown, mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import Answer
 from holdfast.scenario.refusals import (
-    Attempt,
     Reason,
+    RefusalAttempt,
     Tried,
     demand_unchanged,
     is_explained,
@@ -23,8 +23,8 @@ from holdfast.scenario.refusals import (
 TAKEN = Reason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 
 
-def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", consequence: str = "") -> Attempt:
-    return Attempt("Taking a name", [Tried("a second name", Answer("POST", path, status, text), consequence)])
+def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", consequence: str = "") -> RefusalAttempt:
+    return RefusalAttempt("Taking a name", [Tried("a second name", Answer("POST", path, status, text), consequence)])
 
 
 @pytest.mark.parametrize(
@@ -35,10 +35,10 @@ def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", con
         (attempt(400), "a second name was answered 400, which is no refusal because the name is taken"),
         (attempt(409, "{}"), "a second name was answered 409, which is no refusal"),
         (attempt(409, path="/sale"), "was answered 409"),
-        (Attempt("Taking a name", []), "not attempted"),
+        (RefusalAttempt("Taking a name", []), "not attempted"),
     ],
 )
-def test_what_is_not_refused_for_its_reason_is_named(seen: Attempt, words: str) -> None:
+def test_what_is_not_refused_for_its_reason_is_named(seen: RefusalAttempt, words: str) -> None:
     matcher = is_refused_because(TAKEN)
     assert matcher.matches(attempt(409))
     assert matcher.matches(attempt(400, path="/sale"))
@@ -46,9 +46,9 @@ def test_what_is_not_refused_for_its_reason_is_named(seen: Attempt, words: str) 
 
 
 def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
-    demand_unchanged(Attempt("Taking a name", [], list))
+    demand_unchanged(RefusalAttempt("Taking a name", [], list))
     with pytest.raises(Broken, match="Taking a name has changed what is stored"):
-        demand_unchanged(Attempt("Taking a name", [], lambda: ["1 row is new"]))
+        demand_unchanged(RefusalAttempt("Taking a name", [], lambda: ["1 row is new"]))
     with pytest.raises(Unknown, match="no step has noted"):
         demand_unchanged(attempt(409))
 

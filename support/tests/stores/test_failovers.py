@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.report.outages import Outage
+from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.outages import publish
 from holdfast.scenario.traffic import CACHE
@@ -36,8 +36,8 @@ def lost_master(refused: float, uncopied: float) -> Any:
 
 
 def test_customers_of_a_cache_wait_until_a_write_is_accepted(monkeypatch: pytest.MonkeyPatch) -> None:
-    shown: list[Outage] = []
-    monkeypatch.setattr(Outage, "attach", lambda outage: shown.append(outage))
+    shown: list[PublishedOutage] = []
+    monkeypatch.setattr(PublishedOutage, "attach", lambda outage: shown.append(outage))
     incident = lost_master(2.2, 5)
     figures = dict(incident.judge(30).figures)
     publish(incident.traffic, struck=True)

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.report.attach import attach_svg
 from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
 from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
 from holdfast.verdicts.attempts import Attempt
-
-if TYPE_CHECKING:
-    from holdfast.checks.autoscaler.load_peak import LoadPeak
 
 _LIMIT_S = 2.0  # latency limit that the chart draws
 

@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.waiting import Unknown
-from holdfast.checks.autoscaler.load_peak import LoadPeak
-from holdfast.checks.autoscaler.samples import Sample, troubles
+from holdfast.checks.autoscaler.peak_record import LoadPeak
+from holdfast.checks.autoscaler.samples import ScalingSample, troubles
 from holdfast.report.attach import attach_figures, attach_table
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, unwatched
@@ -16,7 +16,7 @@ _PERCENTILE = 0.95
 
 
 @dataclass(frozen=True, slots=True)
-class Failure:
+class FailedRequest:
     """One request that was not answered well, and the pods that may have caused it."""
 
     at: float  # seconds from the beginning of the load peak
@@ -32,7 +32,7 @@ class Latency:
     """Results of the fixed-rate traffic, timed from each request's scheduled start."""
 
     requests: int
-    failures: Sequence[Failure]
+    failures: Sequence[FailedRequest]
     p95: float  # seconds
     troubles: Sequence[str]
     absent: Sequence[str] = ()  # pods that were endpoints before they listened
@@ -64,12 +64,14 @@ def read_latency(world: World) -> Latency:
 
 
 def latency_of(
-    attempts: Sequence[Attempt], samples: Sequence[Sample], began: float, to_suite: Callable[[float], float]
+    attempts: Sequence[Attempt], samples: Sequence[ScalingSample], began: float, to_suite: Callable[[float], float]
 ) -> Latency:
     """Evaluates the attempts, relating each failure to the samples around it. `began` is on the suite's clock."""
     lengths = sorted(one.end - one.planned for one in attempts if one.ok)
     failures = [
-        Failure(to_suite(one.planned) - began, one.error or one.outcome, _suspects(one, samples, to_suite(one.end)))
+        FailedRequest(
+            to_suite(one.planned) - began, one.error or one.outcome, _suspects(one, samples, to_suite(one.end))
+        )
         for one in attempts
         if not one.ok
     ]
@@ -78,7 +80,7 @@ def latency_of(
     return Latency(len(attempts), failures, p95, troubles(samples), absent)
 
 
-def _suspects(attempt: Attempt, samples: Sequence[Sample], at: float) -> str:
+def _suspects(attempt: Attempt, samples: Sequence[ScalingSample], at: float) -> str:
     """The pod that answered; else those that did not answer, or that came or went, at that moment."""
     if attempt.instance:
         return attempt.instance

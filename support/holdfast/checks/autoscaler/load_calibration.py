@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from statistics import median
 
 from holdfast.checks.autoscaler.autoscaler import CPU
-from holdfast.checks.autoscaler.samples import Sample
+from holdfast.checks.autoscaler.samples import ScalingSample
 from holdfast.profiles.model import Autoscaler
 from holdfast.scenario.traffic import Traffic
 
@@ -33,7 +33,7 @@ def first_rate(agreed: Autoscaler) -> int:
     return max(1, agreed.peak_per_s // _FIRST)
 
 
-def missing(samples: Sequence[Sample], traffic: Traffic, rate: float, request: float, agreed: Autoscaler) -> int:
+def missing(samples: Sequence[ScalingSample], traffic: Traffic, rate: float, request: float, agreed: Autoscaler) -> int:
     """Requests per second to add to `rate` so that the HPA adds one replica.
 
     0 if it has done so, usage is high enough already, or there are no metrics. Idle usage is counted as the cost of
@@ -48,7 +48,7 @@ def missing(samples: Sequence[Sample], traffic: Traffic, rate: float, request: f
     return max(1, round((customers + rate) * (wanted - 1)))
 
 
-def asked_for(samples: Sequence[Sample], agreed: Autoscaler) -> bool:
+def asked_for(samples: Sequence[ScalingSample], agreed: Autoscaler) -> bool:
     """Whether the HPA has scaled above minReplicas."""
     return samples[-1].desired > agreed.min
 
@@ -68,7 +68,7 @@ def is_failing(traffic: Traffic, until: float) -> bool:
     return 2 * sum(latest) < len(latest)
 
 
-def _seen(samples: Sequence[Sample], traffic: Traffic) -> tuple[float, float]:
+def _seen(samples: Sequence[ScalingSample], traffic: Traffic) -> tuple[float, float]:
     """Current cores of all pods (0 without metrics), and requests per second of the steady traffic."""
     until = samples[-1].at
     since = until - _JUST_NOW_S

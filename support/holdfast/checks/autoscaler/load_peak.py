@@ -13,17 +13,22 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown, steadily
 from holdfast.checks.autoscaler import growth_picture
 from holdfast.checks.autoscaler.autoscaler import SLACK, must_have, needed, requested_cores
 from holdfast.checks.autoscaler.load_calibration import asked_for, first_rate, is_failing, missing
-from holdfast.checks.autoscaler.samples import Sample, Sampler, is_calm, longest_pause, rises_after_a_fall, troubles
-from holdfast.checks.autoscaler.scaling import ScalingSettings, read_settings
+from holdfast.checks.autoscaler.peak_record import LoadPeak
+from holdfast.checks.autoscaler.samples import (
+    Sampler,
+    ScalingSample,
+    is_calm,
+    rises_after_a_fall,
+    troubles,
+)
+from holdfast.checks.autoscaler.scaling import read_settings
 from holdfast.checks.quota.quota import forbids_pods, read_quota
 from holdfast.clusters import load_generator
-from holdfast.faults.base import Injection
 from holdfast.faults.load import Rush
-from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, together
+from holdfast.observer.load import Generator, LoadPlan, LoadRun, together
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic import NORMAL, Traffic, answers_of
+from holdfast.scenario.traffic import NORMAL, answers_of
 from holdfast.scenario.world import World
 
 _EVERY_S = 2.0  # between two samples: sampling takes CPU from the system under test
@@ -33,42 +38,6 @@ _STARTING_S = 60.0  # seconds for a generator to start and to end beside the loa
 _SCALE_UP_S = 50.0  # from the last step until a new pod serves: metrics 25, HPA 15, start 10
 _HOLDS_S = 30.0  # for which minReplicas must hold: two HPA cycles
 _LAG_MARGIN_S = 6.0  # beyond the metrics lag, after which every sample in use reflects the current rate
-
-
-@dataclass(slots=True)
-class LoadPeak:
-    """What is known of one load peak. Times are seconds on the suite's clock."""
-
-    system: Installation
-    traffic: Traffic
-    settings: ScalingSettings
-    request: float  # CPU request of one pod, in cores
-    sampler: Sampler
-    before: frozenset[str]  # pods at the beginning
-    loads: list[LoadRun] = field(default_factory=list)  # steps of the load peak; all of them end with it
-    began: float = 0.0  # when the first load was asked for
-    ended: float = 0.0  # when it was seen to have ended
-    result: LoadResult | None = None
-    injection: Injection | None = None
-    reached: float | None = field(default=None)  # when it was back at minReplicas
-
-    @property
-    def samples(self) -> list[Sample]:
-        return self.sampler.samples
-
-    @property
-    def pause(self) -> float:
-        """The longest gap between samples in seconds, not counting the wait for the load to start."""
-        return longest_pause([one for one in self.samples if one.at >= self.began])
-
-    @property
-    def during(self) -> list[Sample]:
-        """The samples taken during the load peak."""
-        return [one for one in self.samples if self.began <= one.at <= self.ended]
-
-    @property
-    def peak(self) -> int:
-        return max((one.desired for one in self.samples), default=0)
 
 
 def prepare(world: World) -> None:
@@ -88,8 +57,8 @@ def prepare(world: World) -> None:
     _sample(world, sampler, lambda _: is_calm(sampler.samples, late), FULL_STRENGTH_S, "The pod metrics do not settle")
 
 
-def is_of_size(size: int) -> ComplaintMatcher[Sample]:
-    def complaints(seen: Sample) -> list[str]:
+def is_of_size(size: int) -> ComplaintMatcher[ScalingSample]:
+    def complaints(seen: ScalingSample) -> list[str]:
         if (seen.desired, len(seen.living), len(seen.ready)) == (size, size, size):
             return []
         if seen.desired < size:
@@ -137,7 +106,7 @@ def _rise(world: World, story: LoadPeak, seconds: float) -> None:
             _add_load(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())
 
 
-def _is_told(story: LoadPeak, since: float, last: Sample) -> bool:
+def _is_told(story: LoadPeak, since: float, last: ScalingSample) -> bool:
     """Whether metrics of the present rate are there, or no longer needed."""
     return last.at >= since or last.desired > story.system.profile.autoscaler.min
 
@@ -152,9 +121,11 @@ def _add_load(world: World, story: LoadPeak, rate: int, seconds: float) -> None:
     story.injection = story.injection or injection
 
 
-def _sample(world: World, sampler: Sampler, enough: Callable[[Sample], bool], within: float, reason: str) -> Sample:
+def _sample(
+    world: World, sampler: Sampler, enough: Callable[[ScalingSample], bool], within: float, reason: str
+) -> ScalingSample:
     """Samples until `enough` holds. Raises Unknown on timeout."""
-    over: ComplaintMatcher[Sample] = without_complaints("the end", lambda one: [] if enough(one) else [str(one)])
+    over: ComplaintMatcher[ScalingSample] = without_complaints("the end", lambda one: [] if enough(one) else [str(one)])
     try:
         return world.eventually(
             lambda _: sampler.look(), over, within, reason, pause=steadily(_EVERY_S), must_take_it=True
@@ -316,7 +287,7 @@ def demand_shrinking(world: World, limit: float) -> None:
     if story.peak <= smallest:
         raise Broken("The size has not changed: nothing was given back, because the application had not grown")
     at_rest = is_of_size(smallest)
-    matcher: ComplaintMatcher[Sample] = without_complaints(
+    matcher: ComplaintMatcher[ScalingSample] = without_complaints(
         f"{smallest} replicas again", lambda one: [*at_rest.complaints(one), *_blame(story, one, smallest)]
     )
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.ended))
@@ -330,7 +301,7 @@ def demand_shrinking(world: World, limit: float) -> None:
     attach_figures(rows)
 
 
-def _blame(story: LoadPeak, seen: Sample, smallest: int) -> list[str]:
+def _blame(story: LoadPeak, seen: ScalingSample, smallest: int) -> list[str]:
     return story.settings.blame() if seen.desired > smallest else []
 
 

@@ -19,7 +19,7 @@ _REFUSED = f"[Errno {errno.ECONNREFUSED}]"
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class ScalingSample:
     """One sample. Times are seconds on the suite's clock."""
 
     at: float
@@ -42,9 +42,9 @@ class Sampler:
     def __init__(self, system: Installation, request: float) -> None:
         self._system, self._request = system, request
         self.answered: set[str] = set()  # pods that have answered a probe
-        self.samples: list[Sample] = []
+        self.samples: list[ScalingSample] = []
 
-    def look(self) -> Sample:
+    def look(self) -> ScalingSample:
         """One more sample. Raises ApiError when the cluster does not answer."""
         system = self._system
         name = growing(system.profile)
@@ -52,7 +52,7 @@ class Sampler:
         pods = [pod for pod in system.parts.pods(name) if not pod.leaving]
         figures = read_pod_metrics(system)
         silent = {pod.name: trouble for pod in pods if pod.ready and (trouble := self._trouble(pod.name, pod.ip))}
-        sample = Sample(
+        sample = ScalingSample(
             at=SYSTEM_CLOCK.now(),
             desired=int(workload["spec"]["replicas"]),
             living=[pod.name for pod in pods],
@@ -84,7 +84,7 @@ def _replica_failures(workload: Json) -> list[str]:
     return [f"quota forbids further pods: {text}" if _QUOTA in text else f"no further pods: {text}" for text in told]
 
 
-def is_calm(samples: Sequence[Sample], seconds: float) -> bool:
+def is_calm(samples: Sequence[ScalingSample], seconds: float) -> bool:
     """Whether the same pods have been ready for `seconds`, and no sample required more."""
     last = samples[-1]
     restless = [
@@ -95,12 +95,12 @@ def is_calm(samples: Sequence[Sample], seconds: float) -> bool:
     return last.at - max(restless, default=samples[0].at) >= seconds
 
 
-def longest_pause(samples: Sequence[Sample]) -> float:
+def longest_pause(samples: Sequence[ScalingSample]) -> float:
     """The longest gap between samples in seconds; infinite with fewer than two."""
     return max((later.at - earlier.at for earlier, later in pairwise(samples)), default=float("inf"))
 
 
-def troubles(samples: Sequence[Sample]) -> list[str]:
+def troubles(samples: Sequence[ScalingSample]) -> list[str]:
     """The distinct obstacles to scaling, and the ready pods that did not answer."""
     found = list(dict.fromkeys(text for sample in samples for text in sample.trouble))
     silent = list(dict.fromkeys(name for sample in samples for name in sample.silent))
@@ -109,7 +109,7 @@ def troubles(samples: Sequence[Sample]) -> list[str]:
     return found
 
 
-def rises_after_a_fall(samples: Sequence[Sample]) -> list[str]:
+def rises_after_a_fall(samples: Sequence[ScalingSample]) -> list[str]:
     """Each time the desired size rose again after it had fallen."""
     found, fallen = [], False
     for earlier, later in pairwise(samples):

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks.autoscaler.autoscaler import growing, requested_cores
-from holdfast.checks.autoscaler.samples import Sample, Sampler
+from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.profiles.model import Autoscaler
 from holdfast.report.attach import attach_figures
@@ -54,8 +54,8 @@ def demand_correction(world: World, limit: float) -> None:
     )
 
 
-def is_within(agreed: Autoscaler) -> ComplaintMatcher[Sample]:
-    def complaints(seen: Sample) -> list[str]:
+def is_within(agreed: Autoscaler) -> ComplaintMatcher[ScalingSample]:
+    def complaints(seen: ScalingSample) -> list[str]:
         found = list(seen.trouble)
         if not agreed.min <= seen.desired <= agreed.max:
             found.append(f"{seen.desired} replicas are desired, {agreed.min} to {agreed.max} are agreed")

@@ -24,7 +24,7 @@ _ANSWER_S = 5.0  # seconds for one answer about a trace
 
 
 @dataclass(frozen=True, slots=True)
-class Span:
+class TraceSpan:
     """What one service did for a request, or a call that it made; times in seconds."""
 
     id: str
@@ -39,11 +39,11 @@ class Span:
         return f"{self.name} of {self.service}"
 
 
-def read_spans(trace: Mapping[str, Any]) -> list[Span]:
+def read_spans(trace: Mapping[str, Any]) -> list[TraceSpan]:
     """The spans of a trace in the form of Jaeger's API, which counts in microseconds."""
     services = {name: str(process["serviceName"]) for name, process in trace["processes"].items()}
     return [
-        Span(
+        TraceSpan(
             id=span["spanID"],
             parent=next((one["spanID"] for one in span["references"] if one["refType"] == "CHILD_OF"), ""),
             service=services[span["processID"]],
@@ -61,7 +61,7 @@ def _is_call(tags: Mapping[str, Any]) -> bool:
     return tags.get("span.kind") == "client" and not any(key.startswith("db.") for key in tags)
 
 
-def find_spans(system: Installation, request: str, deadline: Deadline) -> list[Span]:
+def find_spans(system: Installation, request: str, deadline: Deadline) -> list[TraceSpan]:
     """The spans of one of holdfast's requests. Raises Unknown without a trace or a tracing backend."""
     if system.profile.traces is None:
         raise Unknown("the profile names no tracing backend (key `traces`)")
@@ -75,11 +75,11 @@ def find_spans(system: Installation, request: str, deadline: Deadline) -> list[S
     return read_spans(found[0])
 
 
-def show_each_service() -> ComplaintMatcher[Sequence[Span]]:
+def show_each_service() -> ComplaintMatcher[Sequence[TraceSpan]]:
     return without_complaints("one trace with every service that was called", lambda spans: list(_missing(spans)))
 
 
-def _missing(spans: Sequence[Span]) -> Iterator[str]:
+def _missing(spans: Sequence[TraceSpan]) -> Iterator[str]:
     known = {span.id: span for span in spans}
     if len({span.service for span in spans}) == 1:
         yield f"only {spans[0].service} is in the trace"

@@ -12,7 +12,7 @@ from holdfast.checks.configuration.configuration import Kept, holds, read_secret
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import Profile
-from holdfast.profiles.model import Workload
+from holdfast.profiles.model import WorkloadSection
 from holdfast.scenario.installation import Installation, Versions
 
 _ENVIRONMENT = ["cat", "/proc/1/environ"]  # the environment that PID 1 was started with
@@ -20,7 +20,7 @@ _SECRET_NAME = re.compile(r"PASSWORD|SECRET|TOKEN|CREDENTIAL|(^|_)AUTH$|(^|_)KEY
 
 
 @dataclass(frozen=True, slots=True)
-class Instance:
+class PodEnvironment:
     """One running pod: its manifest and the variables that its process was started with."""
 
     part: str  # its entry in the profile
@@ -72,7 +72,7 @@ class InUse:
     """All running pods, with what is configured now."""
 
     profile: Profile
-    instances: Sequence[Instance]
+    instances: Sequence[PodEnvironment]
     settings: Kept = field(repr=False)
     secrets: Kept = field(repr=False)
     versions: Versions | None
@@ -88,7 +88,7 @@ def ask_instances(system: Installation) -> InUse:
     return InUse(system.profile, instances, settings, secrets, system.versions())
 
 
-def _instances(system: Installation, word: str, part: Workload) -> Iterator[Instance]:
+def _instances(system: Installation, word: str, part: WorkloadSection) -> Iterator[PodEnvironment]:
     ready = [body for body in system.parts.bodies(word) if is_ready(body)]
     if not ready:
         raise Unknown(f"{part.name} has no ready pod")
@@ -98,7 +98,7 @@ def _instances(system: Installation, word: str, part: Workload) -> Iterator[Inst
         if told.code or not told.stdout:
             raise Unknown(f"the environment of {name} cannot be read: {told.stderr[-200:]}")
         variables = [entry.partition("=") for entry in told.stdout.split("\0") if entry]
-        yield Instance(word, name, body["spec"], {key: value for key, _, value in variables})
+        yield PodEnvironment(word, name, body["spec"], {key: value for key, _, value in variables})
 
 
 def take_secrets_from_where_they_are_kept() -> ComplaintMatcher[InUse]:
@@ -116,7 +116,7 @@ def _unused(seen: InUse) -> Iterator[str]:
                     yield f"{one.name} does not take {key} from Secret {name}"
 
 
-def _secrets_of(one: Instance, secrets: Kept) -> Iterator[str]:
+def _secrets_of(one: PodEnvironment, secrets: Kept) -> Iterator[str]:
     for variable, reference in references(one.spec).items():
         kept = secrets.get(reference["name"], {}).get(reference["key"])
         if kept is not None and one.environment.get(variable) != kept:

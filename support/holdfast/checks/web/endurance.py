@@ -10,7 +10,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.metrics import figures_of
 from holdfast.checks.workloads.replacement import Taken
 from holdfast.report.attach import attach_table
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic_guard
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic_guard import guard_of
@@ -52,7 +52,7 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
             f"the traffic runs for {_LONGEST_S / 60:g} minutes at most: repeat the scenario for a longer soak test"
         )
     system = world.installation
-    traffic.begin(world, customers := system.customers(doing))
+    traffic_guard.begin(world, customers := system.customers(doing))
     customers.warm_up(world.suite.limits.warm_up)
     customers.run.keep_rate()
     rates, begun = customers.run.journal.rates, SYSTEM_CLOCK.now()

@@ -6,10 +6,10 @@ import contextlib
 import re
 from collections.abc import Collection
 from ipaddress import ip_address, ip_network
-from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.ingress import unserved_ingresses
+from holdfast.checks.web.site import SiteInstallation
 from holdfast.clients.http import Answer, Call
 from holdfast.kube import ApiError, Json
 from holdfast.kube.meshes import SIDECARS
@@ -17,9 +17,6 @@ from holdfast.kube.policies import letting_in
 from holdfast.kube.selectors import selects
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.installation import Installation
-
-if TYPE_CHECKING:  # avoids an import cycle
-    from holdfast.checks.web.generic_system import GenericSystem
 
 _ROLE = {"holdfast.dev/role": "observer"}
 _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
@@ -29,7 +26,7 @@ _DROPPED = re.compile(r"not connected: (time is over|.*(unreachable|no route|\[E
 _UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
 
 
-def refuse_if_blocked(system: GenericSystem, pages: Collection[Answer]) -> None:
+def refuse_if_blocked(system: SiteInstallation, pages: Collection[Answer]) -> None:
     """Raises Unknown with the remedy when these responses, one per address, suggest that only the observer is blocked.
 
     A Service without endpoints or an Ingress without a controller fails real clients, too, and is left to the caller.

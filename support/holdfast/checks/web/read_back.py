@@ -14,7 +14,7 @@ from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import lost_writes
 from holdfast.scenario.fault_injection import Injector
-from holdfast.scenario.incident import Incident
+from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
@@ -75,7 +75,7 @@ def demand_all_there(world: World) -> None:
     """Raises Broken unless the website eventually shows every acknowledged write exactly once."""
     made = world.things.find(Injector)
     changed = made and made.struck and not world.find_incident(Incident)
-    incident = _Change(world, world.traffic) if changed else world.incident
+    incident = _Change(world, world.traffic) if changed else incident_of(world)
     traffic, within, seen = incident.traffic, SHOWN_S, list[LedgerVerdict]()
     if isinstance(traffic, Journeys):
         within = traffic.shown_s

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web import outside
@@ -16,11 +15,9 @@ from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import BROWSER
 from holdfast.checks.web.pages import open_page as open_page
 from holdfast.checks.web.pages import wrong_with as wrong_with
+from holdfast.checks.web.site import SiteInstallation
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
-
-if TYPE_CHECKING:  # avoids an import cycle
-    from holdfast.checks.web.generic_system import GenericSystem
 
 LOOKS = "looks"
 PATIENT = "patiently using the website"
@@ -37,7 +34,7 @@ _SLOW_LINE_S = 0.5
 class Visitors(Traffic):
     """Traffic that is defined by the profile alone."""
 
-    system: GenericSystem | None = None
+    system: SiteInstallation | None = None
 
     def request(self) -> tuple[str, Mapping[str, str]]:
         """See Traffic: the profile's page."""
@@ -56,7 +53,7 @@ class Visitors(Traffic):
             self.others.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
 
 
-def _page_probe(system: GenericSystem, name: str, rate: float, base: str = "") -> HttpProbe:
+def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = "") -> HttpProbe:
     """Raises Unknown when the page fails before any fault is injected."""
     site = system.profile.site
     page = open_page(system.website, site)
@@ -68,7 +65,7 @@ def _page_probe(system: GenericSystem, name: str, rate: float, base: str = "") -
     return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
 
 
-def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpProbe]:
+def _other_backends(system: SiteInstallation, page: HttpProbe) -> dict[str, HttpProbe]:
     """By workload: whatever is hit is also asked. Any answer of its own shows that it is there, even a 404."""
     found = {}
     for number, (part, path) in enumerate(unasked_paths(system, system.profile.site).items()):
@@ -80,7 +77,7 @@ def _other_backends(system: GenericSystem, page: HttpProbe) -> dict[str, HttpPro
     return found
 
 
-def _look(system: GenericSystem, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
+def _look(system: SiteInstallation, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
     page = _page_probe(system, LOOKS, rate)
     page = replace(page, sending_s=sending_s, within=max(page.within, patience), connect_s=patience)
     others = _other_backends(system, page)
@@ -94,11 +91,11 @@ def _look(system: GenericSystem, rate: float, sending_s: float = 0.0, patience: 
     return made
 
 
-def _look_slowly(system: GenericSystem, rate: float) -> Visitors:
+def _look_slowly(system: SiteInstallation, rate: float) -> Visitors:
     return _look(system, rate, _SLOW_LINE_S)
 
 
-def _use(system: GenericSystem, rate: float, patience: float = 0.0) -> Traffic:
+def _use(system: SiteInstallation, rate: float, patience: float = 0.0) -> Traffic:
     """The profile's journey; pages where it has none."""
     site = system.profile.site
     if not (usual := site.usual):
@@ -107,14 +104,14 @@ def _use(system: GenericSystem, rate: float, patience: float = 0.0) -> Traffic:
     return repeated.start_usual(system, *usual, rate, patience)
 
 
-def _use_patiently(system: GenericSystem, rate: float) -> Traffic:
+def _use_patiently(system: SiteInstallation, rate: float) -> Traffic:
     """Never denser during a fault: every request may hang."""
     made = _use(system, rate, _PATIENCE_S)
     made.patience, made.dense = _PATIENCE_S, False
     return made
 
 
-def _write(system: GenericSystem, rate: float) -> Traffic:
+def _write(system: SiteInstallation, rate: float) -> Traffic:
     """Raises Unknown when the profile has no journey with a write, or that cannot be read back."""
     if not system.profile.site.has_write:
         raise Unknown("the website has no `write`, and no `journey` with an action that is `confirmed_by` another")
@@ -123,7 +120,7 @@ def _write(system: GenericSystem, rate: float) -> Traffic:
 
 # Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in
 # which several requests must arrive; background traffic beside a load peak must stay light.
-DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Traffic], float]] = {
+DOING: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], float]] = {
     "looking at pages": (_look, 50.0),
     "looking at pages over slow connections": (_look_slowly, 50.0),
     "looking at pages as usual": (_look, 10.0),
@@ -133,7 +130,7 @@ DOING: Mapping[str, tuple[Callable[[GenericSystem, float], Traffic], float]] = {
 }
 
 
-def come(system: GenericSystem, doing: str) -> Traffic:
+def come(system: SiteInstallation, doing: str) -> Traffic:
     """Starts this kind of continuous traffic."""
     begin, rate = DOING[doing]
     return outside.beside(system, partial(begin, system), system.pace(rate))

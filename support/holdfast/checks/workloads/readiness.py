@@ -14,7 +14,7 @@ from holdfast.scenario.workloads import PartState, Workload, since_delivery
 
 
 @dataclass(frozen=True, slots=True)
-class Readiness:
+class WorkloadsReadiness:
     """The workloads' states, and the seconds since the last of them was rolled out."""
 
     states: Sequence[PartState]
@@ -44,9 +44,9 @@ class States(list[PartState]):
         return ", ".join(map(str, self))
 
 
-def read(system: Installation) -> Readiness:
+def read(system: Installation) -> WorkloadsReadiness:
     states = system.parts.states()
-    return Readiness(states, since_delivery(states, system.cluster.now()))
+    return WorkloadsReadiness(states, since_delivery(states, system.cluster.now()))
 
 
 def observer_of(system: Installation) -> Callable[[Deadline], Sequence[PartState]]:

@@ -18,13 +18,13 @@ from holdfast.faults.releases import Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.kube.workloads import desired_of, objects_of
-from holdfast.profiles.stores import KINDS
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import Injector, injector, nothing_stopped
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_harmless
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast.stores.store import KINDS
 
 ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
 _NEXT_S = 300.0  # seconds until the next workload of a website may be released
@@ -207,7 +207,7 @@ def _troubles(current: Release, seen: Rollout) -> list[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Versions:
+class PodVersions:
     """The version that each pod reports."""
 
     told: Mapping[str, str]
@@ -215,7 +215,7 @@ class Versions:
     old: Sequence[str]  # old pods that are still endpoints
 
 
-def versions(world: World) -> Versions:
+def versions(world: World) -> PodVersions:
     """Asks every pod that is in service."""
     current, system = world.things.get(Release), world.installation
     pods = system.parts.ready_pods(system.application)
@@ -223,11 +223,11 @@ def versions(world: World) -> Versions:
     told = {name: str(one.told("version") or cause_of(one)) for name, one in answers.items()}
     serving, before = in_service(system), {pod.uid for pod in current.old}
     desired = system.parts.state(system.application).wanted
-    return Versions(told, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
+    return PodVersions(told, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
 
 
-def all_report(version: str) -> ComplaintMatcher[Versions]:
-    def complaints(seen: Versions) -> list[str]:
+def all_report(version: str) -> ComplaintMatcher[PodVersions]:
+    def complaints(seen: PodVersions) -> list[str]:
         found = [f"{name} reports {told}" for name, told in seen.told.items() if told != version]
         found += [f"{len(seen.told)} of {seen.desired} pods"] if len(seen.told) < seen.desired else []
         return found + [f"{name} of the former version still serves" for name in seen.old]

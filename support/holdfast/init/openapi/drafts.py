@@ -144,7 +144,7 @@ class Drafts:
             found[literal(one["name"])] = ",".join(map(str, value)) if joined else value
         return found
 
-    def _pair(self, kind: records.Kind) -> None:
+    def _pair(self, kind: records.RecordKind) -> None:
         if not (created := self._of.get(kind.created_by)):
             return
         body = mapping(created.action.get("json", created.action.get("form")))

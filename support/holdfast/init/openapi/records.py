@@ -14,7 +14,7 @@ from holdfast.profiles.sentences import BUILT_IN
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class RecordKind:
     created_by: Operation
     items: dict[str, Operation]  # by method
     value: str  # the name of the value that names the newest one; `id` where the customer chooses it
@@ -23,12 +23,12 @@ class Kind:
     guessed: bool  # whether the document is silent on the answer
 
 
-def kinds(document: Document, operations: Sequence[Operation]) -> dict[tuple[str, ...], Kind]:
+def kinds(document: Document, operations: Sequence[Operation]) -> dict[tuple[str, ...], RecordKind]:
     """By the shape of an item's path."""
     by_shape: dict[tuple[str, ...], dict[str, Operation]] = {}
     for one in operations:
         by_shape.setdefault(one.shape, {})[one.method] = one
-    found: dict[tuple[str, ...], Kind] = {}
+    found: dict[tuple[str, ...], RecordKind] = {}
     for post in (one for one in operations if one.method == "post" and one.shape[-1:] != ("{}",)):
         items = by_shape.get((*post.shape, "{}"), {})
         taken = [*BUILT_IN, "token", *(one.value for one in found.values())]
@@ -49,7 +49,7 @@ def unused(wanted: Iterable[str], taken: Sequence[str]) -> str:
     return next(one for one in (first, *others, *numbered) if one not in taken)
 
 
-def _kind(document: Document, post: Operation, items: dict[str, Operation], taken: Sequence[str]) -> Kind | None:
+def _kind(document: Document, post: Operation, items: dict[str, Operation], taken: Sequence[str]) -> RecordKind | None:
     """None unless the key is known: with another field's value, the clean-up could delete somebody's record."""
     nouns = [wording.singular(one) for one in wording.nouns(post)] or ["item"]
     value = unused(map(identifier, (nouns[-1], " ".join(nouns[-2:]))), taken)
@@ -64,16 +64,16 @@ def _kind(document: Document, post: Operation, items: dict[str, Operation], take
         wrappers = [name for name in fields if _plain(name) in ("data", "result", noun)]
         for path, inner in [("$", fields), *((f"$.{one}", properties(document, fields[one])) for one in wrappers)]:
             if key := _named(inner, keys):
-                return Kind(
+                return RecordKind(
                     post, items, value, f"{path}.{key}" if key.isidentifier() else f"{path}['{key}']", field, False
                 )
     if any(name.lower() == "location" for one in told for name in one["headers"]):
-        return Kind(post, items, value, {"header": "Location", "regex": r"([^/?]+)/?(?:\?|$)"}, field, False)
+        return RecordKind(post, items, value, {"header": "Location", "regex": r"([^/?]+)/?(?:\?|$)"}, field, False)
     if field and field != "id" and takes_id(sent[field]):
-        return Kind(post, items, "id", "", field, False)
+        return RecordKind(post, items, "id", "", field, False)
     wrapped = any("data" in fields for fields in shown)
     if is_id and (wrapped or not any(shown)):
-        return Kind(post, items, value, "$.data.id" if wrapped else "$.id", field, True)
+        return RecordKind(post, items, value, "$.data.id" if wrapped else "$.id", field, True)
     return None
 
 

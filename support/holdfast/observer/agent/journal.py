@@ -14,7 +14,7 @@ _BATCH_S = 0.02  # a thread that wakes for each line takes the interpreter from 
 _TIME_DIGITS = 6  # microseconds
 
 
-class Journal:
+class JournalFile:
     """The lines of one run, in the order in which they were given. Reading is by byte, so no line is kept in memory."""
 
     def __init__(self, path: Path) -> None:

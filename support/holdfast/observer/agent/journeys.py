@@ -53,7 +53,7 @@ class Done:
     writes: dict[str, dict[str, Any]] = field(default_factory=dict, repr=False)
 
 
-class Customer:
+class Performer:
     """`told` has `site`, `secrets`, the `session` to begin with, and the steps that `sign_in` again."""
 
     def __init__(self, told: Mapping[str, Any]) -> None:
@@ -207,7 +207,7 @@ def _masked(text: str, hidden: Iterable[str]) -> str:
 
 async def once(question: Mapping[str, Any], within: float) -> dict[str, Any]:
     """The query `actions`: performs `steps`."""
-    return asdict(await Customer(question).perform(question["steps"], within, seq=question["seq"]))
+    return asdict(await Performer(question).perform(question["steps"], within, seq=question["seq"]))
 
 
 async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]:
@@ -216,7 +216,7 @@ async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]
     A page is fetched once for all if they only `look`. A customer who was signed out signs in again. When the
     website has stopped answering, the rest are not tried, and `silent` stands for them.
     """
-    customer, turn = Customer(question), asyncio.Semaphore(question["at_once"])
+    customer, turn = Performer(question), asyncio.Semaphore(question["at_once"])
     cache: dict[str, asyncio.Task[Reply]] | None = {} if question["look"] else None
     end, silent = time.monotonic() + within, list[Done]()
 
@@ -226,7 +226,7 @@ async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]
                 return None  # left for the next query
             done = await customer.perform(question["steps"], question["each_s"], own, cache=cache)
             whole = {**own, "values": {**question["session"]["values"], **own["values"]}}
-            mine = Customer({**question, "session": whole}) if "cookies" in own else customer
+            mine = Performer({**question, "session": whole}) if "cookies" in own else customer
             if done.signed_out and (signing := mine.sign_in_again(end - time.monotonic())):
                 if (signed := await signing).step >= 0:
                     return {**asdict(signed), "step": 0, "status": 0, "came": f"no new sign-in: {signed.came}"}

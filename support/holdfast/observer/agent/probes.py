@@ -16,7 +16,7 @@ from types import ModuleType
 from typing import Any, Protocol
 
 from .browser import TOO_MANY
-from .journeys import Customer
+from .journeys import Performer
 from .ledger_ids import Note, note
 from .names import RecentNames
 from .result import Result
@@ -190,7 +190,7 @@ class JourneyProbe(_Base):
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec, 12.0)  # as a write
-        self._customer, self._steps = Customer(spec), spec["steps"]
+        self._customer, self._steps = Performer(spec), spec["steps"]
 
     async def attempt(self, seq: int) -> Result:
         done = await self._customer.perform(self._steps, self.within, seq=f"{seq:06d}", patient=False)

@@ -13,7 +13,7 @@ from typing import Any
 
 from .backoff import Backoff
 from .brake import TICK_S, Brake
-from .journal import Journal, has_ended, read_lines
+from .journal import JournalFile, has_ended, read_lines
 from .pace import Pace
 from .probe_process import probe_or_subprocess
 from .probes import Probe
@@ -41,7 +41,7 @@ def now() -> float:
 class Run:
     """One plan in execution. Ends at its deadline or on `stop`, not when its client disconnects."""
 
-    def __init__(self, name: str, plan: Mapping[str, Any], journal: Journal) -> None:
+    def __init__(self, name: str, plan: Mapping[str, Any], journal: JournalFile) -> None:
         self.name = name
         self.running = True
         self._journal = journal
@@ -251,7 +251,7 @@ class Runs:
         self._tasks: set[asyncio.Task[None]] = set()
         for path in folder.glob("*.ndjson"):
             if not has_ended(path):
-                left = Journal(path)
+                left = JournalFile(path)
                 left.write("end", at=now(), reason="the observer was restarted")
                 left.close()
                 left.settle(_LAST_LINES_S)
@@ -271,7 +271,7 @@ class Runs:
         return run
 
     def _open(self, name: str, plan: Mapping[str, Any], path: Path) -> Run:
-        journal = Journal(path)
+        journal = JournalFile(path)
         try:
             return Run(name, plan, journal)
         except Exception:

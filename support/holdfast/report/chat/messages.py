@@ -9,13 +9,13 @@ from collections.abc import Sequence
 from holdfast.report.first_page import headline, issues, promise_of
 from holdfast.report.outages import Failure, length_of
 from holdfast.report.summary import inert
-from holdfast.report.verdict import Verdict
+from holdfast.report.verdict import RunVerdict
 
 _SHOWN = 10  # issues, and failures: Slack cuts a long message off
 _LOOKALIKES = str.maketrans("*~`", "\u2217\u223c'")
 
 
-def outcome(verdict: Verdict, failures: Sequence[Failure]) -> str:
+def outcome(verdict: RunVerdict, failures: Sequence[Failure]) -> str:
     """The verdict, each issue with its cause, and how long every failure kept customers waiting."""
     red = [
         "\n".join([f"• {text(one.words)}", *(f"    {text(cause)}" for cause in one.causes)])

@@ -155,7 +155,7 @@ class Mechanisms:
         return not lacking(self._system.cluster, [right_for(self._system.namespace)])
 
 
-def _switchover(entry: model.Workload) -> str:
+def _switchover(entry: model.WorkloadSection) -> str:
     if entry.operated:
         return "API (switchover by the operator)"
     managed = isinstance(entry, Server) and entry.manager_port

@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import QuestionFailed
 from holdfast.profiles import model
 from holdfast.stores.access import access_denied
-
-if TYPE_CHECKING:
-    from holdfast.stores.postgres.cluster import Postgres
 
 FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
 MONITOR = "GRANT pg_monitor TO {user};"
@@ -45,13 +41,13 @@ def turned_away(name: str, who: str, account: model.Account, error: QuestionFail
     return access_denied(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
 
 
-def of_proxy(database: Postgres, error: QuestionFailed, service: str = "") -> AccessDenied | None:
+def of_proxy(name: str, service: str, account: model.Account, error: QuestionFailed) -> AccessDenied | None:
     """The same for a pooler, which has its own list of users and databases."""
     if not any(re.search(words, error.error) for words in (*_REMEDIES, "SSL required|md5 authentication")):
         return None
     remedy = "Let the pooler pass {user} to the database {database}: in its list of users and that of databases."
-    seen = f"the Service {service or database.entry.way_in}: {error.error}"
-    return access_denied(database.name, seen, filled(remedy, database.account))
+    seen = f"the Service {service}: {error.error}"
+    return access_denied(name, seen, filled(remedy, account))
 
 
 def filled(remedy: str, account: model.Account) -> str:

@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Fault
 from holdfast.kube import Json
+from holdfast.scenario.installation import Clients
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.settings import MODE, FailoverSettings, UnknownTiming
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Clients
-    from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.store import Store
 
 _STANDBYS = "SELECT current_setting('synchronous_standby_names') AS names"
 _ASK_S = 3.0
@@ -26,7 +24,7 @@ class BySql:
     repoints_replicas = True
     keeps_record = False
 
-    def __init__(self, database: Postgres) -> None:
+    def __init__(self, database: Store) -> None:
         self._database = database
 
     def leader(self, address: Json) -> str:

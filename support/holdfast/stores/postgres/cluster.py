@@ -23,9 +23,9 @@ from holdfast.stores.access import Access, access_denied
 from holdfast.stores.credentials import name_at, password_of, tls_of
 from holdfast.stores.postgres import authentication, durability, rules
 from holdfast.stores.postgres.by_sql import BySql
-from holdfast.stores.postgres.manager import Manager
+from holdfast.stores.postgres.manager import MANAGERS, Manager
 from holdfast.stores.postgres.members import OWN_VIEW, REPLICATION, WHO, by_pod
-from holdfast.stores.postgres.section import MANAGERS, PostgresSection
+from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.settings import PAUSED, is_synchronous
 from holdfast.stores.postgres.table import OwnTable, table_in
 from holdfast.stores.postgres.view import (
@@ -63,7 +63,7 @@ class Postgres(Store):
         self._way = WayIn(self, self.entry.way_in)
 
     @classmethod
-    def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
+    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
         """Its manager's first, so that this does not see the server stop."""
         key = cast(PostgresSection, entry).manager
         return (*(MANAGERS[key].processes if key else ()), SERVER)
@@ -305,7 +305,9 @@ class Postgres(Store):
             try:
                 addresses = self.answering(self._way, self.leader_address)
             except QuestionFailed as error:
-                if not self._way.proven and (refused := authentication.of_proxy(self, error)):
+                if not self._way.proven and (
+                    refused := authentication.of_proxy(self.name, self.entry.way_in, self.account, error)
+                ):
                     raise refused from error
                 self._way.demand_access(behind, error.error)
                 addresses, unanswered = [], f"no member answers through the Service {self._way.service}: {error.error}"

@@ -11,12 +11,12 @@ from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.proxies import Proxy, by_store, proxies_in
 from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_for_writes, with_ways
-from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged, nearest, port_of
+from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged, nearest, port_of
 from holdfast.findings import rules as general
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.stores.postgres import rules
-from holdfast.stores.postgres.section import MANAGERS
+from holdfast.stores.postgres.manager import MANAGERS
 
 _PORT = 5432
 ENDANGERED = PromisesAtRisk(
@@ -39,7 +39,7 @@ _SETTING = r"(fsync|synchronous[_-]commit)[ \t=]+['\"]?(\w+)"
 _OFF = ("off", "false", "no", "0")
 
 
-def server_of(one: Workload) -> Json | None:
+def server_of(one: DeclaredWorkload) -> Json | None:
     """The container that is a PostgreSQL; None when there is none."""
     return one.server(_PORT, pattern("postgres.servers"))
 
@@ -48,7 +48,7 @@ def resources() -> Mapping[str, str]:
     return {kind: label for manager in MANAGERS.values() for kind, label in manager.resources.items()}
 
 
-def databases(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
+def databases(around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
     """Each PostgreSQL there, with its poolers: those that a manager claims, then the others."""
     servers = {one: server for one in workloads if (server := server_of(one))}
     found = [one for manager in MANAGERS.values() for one in manager.discover(around, servers)]
@@ -61,13 +61,13 @@ def databases(around: Namespace, workloads: Sequence[Workload]) -> Iterator[Foun
     return (_with_ways(one, before[one.covers[0]], mentions) if one.section and one.covers else one for one in found)
 
 
-def _unclaimed(servers: Mapping[Workload, Json]) -> Iterator[Found]:
+def _unclaimed(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
     """Workloads of one owner are one database, and a replica belongs to the primary that it names."""
     witnesses = [one for one, server in servers.items() if pattern("postgres.witnesses").search(one.text(server))]
     yield from (Found("", one.name, "a witness, which votes and keeps no data", {}, covers=[one]) for one in witnesses)
     servers = {one: server for one, server in servers.items() if one not in witnesses}
     copies = [one for one, server in servers.items() if one.is_replica_only(server)]
-    groups: dict[object, list[Workload]] = {}
+    groups: dict[object, list[DeclaredWorkload]] = {}
     for one in (one for one in servers if one not in copies):
         groups.setdefault(one.owner or one, []).append(one)
     members = {group[0]: group for group in groups.values()}
@@ -81,7 +81,7 @@ def _unclaimed(servers: Mapping[Workload, Json]) -> Iterator[Found]:
         yield _by_sql(merged(group), servers[first], fixed=any(one in copies for one in group))
 
 
-def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
+def _by_sql(one: DeclaredWorkload, server: Json, *, fixed: bool) -> Found:
     """`fixed`: the first workload is the primary for good."""
     text, port = f"{one.owner}\n{server.get('image')}\n{one.text(server)}", port_of(server, _PORT)
     manager = named_in("postgres.managers", text) if one.size > 1 else ""
@@ -113,7 +113,7 @@ def _by_sql(one: Workload, server: Json, *, fixed: bool) -> Found:
     return described(one, server, "without a failover manager that holdfast recognises", entry, risks, unseen)
 
 
-def _unsafe_at_start(one: Workload, server: Json, endangered: str) -> Iterator[Finding]:
+def _unsafe_at_start(one: DeclaredWorkload, server: Json, endangered: str) -> Iterator[Finding]:
     """By the lines of its files, and by its arguments, which override them."""
     sources = one.sources(server)
     said = [
@@ -174,7 +174,7 @@ def _with_account_for(found: Found, proxy: Proxy) -> Found:
 
 
 def described(
-    one: Workload,
+    one: DeclaredWorkload,
     server: Json,
     above: str,
     entry: Mapping[str, Any],
@@ -195,7 +195,7 @@ def described(
     return Found("postgres", one.name, f"{what}, {above}", entry, risks, unseen, {"account": account}, [one], closed)
 
 
-def read_service(one: Workload, others: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
+def read_service(one: DeclaredWorkload, others: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
     """The Service that selects the replicas' role, or else the first of the others. A profile gives it no port."""
     services = (*one.services_for("copying"), *others)
     found = [its for its in services if any(its_port["port"] == port for its_port in its["spec"].get("ports", []))]
@@ -208,14 +208,14 @@ def confirms_early(server: Mapping[str, Any]) -> bool:
     return said.get("synchronous_commit") in (*_OFF, "local", "remote_write") or said.get("fsync") in _OFF
 
 
-def entry_of(one: Workload, server: Json, services: Sequence[Json]) -> dict[str, Any]:
+def entry_of(one: DeclaredWorkload, server: Json, services: Sequence[Json]) -> dict[str, Any]:
     """What every PostgreSQL has; a secret that could not be seen is None."""
     reached = one.reached(port_of(server, _PORT), services[:1])
     account = _account(one, server, hint("postgres.passwords"))
     return {**one.entry(server, _PORT), **reached, "account": account, **one.volume(server)}
 
 
-def _account(one: Workload, server: Json, passwords: Sequence[str]) -> dict[str, Any]:
+def _account(one: DeclaredWorkload, server: Json, passwords: Sequence[str]) -> dict[str, Any]:
     (secret, variable), sources = one.password(server, passwords), one.sources(server)
     if not secret and (made := _of_operator(one)):
         return made
@@ -235,7 +235,7 @@ def _account(one: Workload, server: Json, passwords: Sequence[str]) -> dict[str,
     return {"secret": secret or ("" if trusts else None), **user, **said("database", names)}
 
 
-def _of_operator(one: Workload) -> dict[str, str]:
+def _of_operator(one: DeclaredWorkload) -> dict[str, str]:
     """A Secret that is named after the database's cluster, and that only applications use."""
     clusters = [value for key, value in one.labels.items() if pattern("any.release_labels").fullmatch(key)]
     for words in hint("postgres.secrets"):

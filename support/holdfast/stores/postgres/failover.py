@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from holdfast.base.waiting import Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.scenario.incident import Figure
 from holdfast.scenario.measured_way import MeasuredWay
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.failover import Event, Failover
 from holdfast.stores.postgres import budgets, leadership
 from holdfast.stores.postgres.cluster import postgres_of
+from holdfast.stores.postgres.leadership import Change, HistoryEntry
 from holdfast.stores.postgres.settings import FailoverSettings
 from holdfast.stores.postgres.view import ClusterView, synchronous_in
 from holdfast.stores.store import LOOK_S
@@ -61,7 +62,7 @@ class PostgresFailover(Failover):
             Failover.demand_promotion(self, limit, reason)
             return
         within = self.promotion_time(limit)
-        self.world.eventually(partial(leadership.read_change, self), leadership.is_led_by_another(), within, reason)
+        self.world.eventually(partial(read_change, self), leadership.is_led_by_another(), within, reason)
 
     def blame(self, limit: float) -> list[str]:
         """Where the leader lease decides the time, that is named."""
@@ -131,3 +132,31 @@ def why_late(served: Sequence[Attempt]) -> str:
         failed = sum(not one.ok for one in served)
         return f"pods confirm writes again, but {failed} of {len(served)} failed while the leader confirmed ours"
     return f"pods confirm no write although the leader does{': ' * bool(failing)}{', '.join(failing)}"
+
+
+def changes(incident: PostgresFailover) -> Callable[[Deadline], Change]:
+    """A reader of the change of primary, once writes are confirmed steadily after the fault."""
+    incident.promotion_time(None)
+    return lambda deadline: read_change(incident, deadline)
+
+
+def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
+    """From the confirmed writes, the members and the manager's history."""
+    before, others = incident.leader.name, {one.answered_by for one in incident.taken_over()}
+    causes = incident.settings.blame(int(SYSTEM_CLOCK.now() - incident.at))  # only what explains so long a time
+    recorded = postgres_of(incident.system).keeps_record
+    seen = Change(before, sorted(others - {before}), history_entry(incident) if recorded else None, causes)
+    if not incident.planned:
+        return seen
+    view = postgres_of(incident.system).view(deadline)
+    leads = view.leader.name if view.leader else ""
+    steps = view.timeline - incident.before.timeline
+    return replace(seen, leads=leads or "nobody", steps=steps, proof=incident.injection.proof)
+
+
+def history_entry(incident: PostgresFailover) -> HistoryEntry:
+    for entry in postgres_of(incident.system).history():
+        if int(entry[0]) >= incident.before.timeline:
+            words = [str(word) for word in entry]
+            return HistoryEntry(True, *(words[place] if len(words) > place else "" for place in (2, 3, 4)))
+    return HistoryEntry(False)

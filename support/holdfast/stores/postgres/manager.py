@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import Any, Protocol, cast
 
+from holdfast.base.plugins import Plugins
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, Workload
+from holdfast.discovery.workload import DeclaredWorkload, Found
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
+from holdfast.scenario.installation import Clients
 from holdfast.scenario.workloads import Pod
+from holdfast.stores.postgres import section as sections
 from holdfast.stores.postgres.section import ManagerSection
 from holdfast.stores.postgres.settings import FailoverSettings
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Clients
-    from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.store import Store
 
 
 class Manager(Protocol):
@@ -62,8 +62,11 @@ class ManagerKind:
     """One manager. Its key in a profile is the name of its folder or entry point `holdfast.postgres_managers`."""
 
     section: type[ManagerSection]
-    open: Callable[[Postgres, Any], Manager]  # gets its section
+    open: Callable[[Store, Any], Manager]  # gets its section
     # The entries that it manages, from the workloads that are a PostgreSQL, each with its server's container.
-    discover: Callable[[Namespace, Mapping[Workload, Json]], Iterable[Found]] = lambda *_: ()
+    discover: Callable[[Namespace, Mapping[DeclaredWorkload, Json]], Iterable[Found]] = lambda *_: ()
     resources: Mapping[str, str] = field(default_factory=dict)  # see Kind
     processes: Sequence[Processes] = ()  # of its own in the container of each member
+
+
+MANAGERS = cast(Plugins[ManagerKind], sections.MANAGERS)

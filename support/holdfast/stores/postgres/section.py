@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from pydantic import Field, create_model, field_validator
 
@@ -15,13 +15,6 @@ from holdfast.profiles.tls import ClientTls, switched
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKeyOrEmpty
 from holdfast.profiles.ways import WaysSection
 from holdfast.profiles.workload import Operated
-
-if TYPE_CHECKING:
-    from holdfast.stores.postgres.manager import ManagerKind
-
-MANAGERS: Plugins[ManagerKind] = Plugins(
-    "holdfast.postgres_managers", "holdfast.stores.postgres.managers.*.kind:KIND", "_"
-)
 
 
 class DatabaseAccount(Account):
@@ -72,6 +65,17 @@ class ManagerSection(Section):
     def rbac(self) -> Rules:
         """The permissions that asking it needs."""
         return {}
+
+
+class _SectionKind(Protocol):
+    """What a profile needs of a ManagerKind."""
+
+    section: type[ManagerSection]
+
+
+MANAGERS: Plugins[_SectionKind] = Plugins(
+    "holdfast.postgres_managers", "holdfast.stores.postgres.managers.*.kind:KIND", "_"
+)
 
 
 def _manager_key(key: str) -> Any:

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from holdfast.scenario.installation import Clients
 from holdfast.stores.postgres import budgets
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Clients
 
 Figure = tuple[str, str]  # name and value
 MODE = "synchronous_mode"  # whether replication is synchronous; every manager's settings have it, and `pause`

@@ -36,7 +36,7 @@ def _wrong_with(database: Postgres, way: Way) -> str:
             database.answering(way_in, address)
         follows = database.own_sql.value(address, _FOLLOWS, within=_ASK_S)
     except QuestionFailed as error:
-        if behind.proxied and (refused := authentication.of_proxy(database, error, way.word)):
+        if behind.proxied and (refused := authentication.of_proxy(database.name, way.word, database.account, error)):
             raise refused from error
         way_in.demand_access(behind, error.error)
         return f"no member answers {way.title}: {error.error}; correct `writes_to`, or mend that way"

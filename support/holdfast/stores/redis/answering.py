@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from holdfast.observer.observer import ObserverError, RespError
+from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Workload
 from holdfast.stores.access import Access, access_denied
 from holdfast.stores.credentials import password_of, tls_of
@@ -21,6 +22,7 @@ _PLAIN_S = 1.0
 class Answering(Workload):
     """A workload that speaks RESP."""
 
+    system: Installation
     entry: RedisSection | SentinelSection
     keys = ""  # what stands before its keys in the profile
 

@@ -70,7 +70,7 @@ class Redis(Answering, Store):
         self._shard = frozenset[str]()  # in Cluster mode: the pods that have the suite's keys, as last seen
 
     @classmethod
-    def processes_of(cls, entry: model.Workload) -> Sequence[Processes]:
+    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
         """The server, also of a fork."""
         del entry
         return (SERVER,)

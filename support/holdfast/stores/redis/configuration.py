@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from holdfast.discovery.hints import hint, pattern
-from holdfast.discovery.workload import Workload
+from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.stores.redis import rules, start
@@ -23,7 +23,7 @@ CUT_OFF, CUT_OFF_S = "RD-110", 15  # the promise of a master that is cut off, an
 class Configuration:
     """Of one container. As Redis reads them, the last line counts, and arguments come after files."""
 
-    def __init__(self, workload: Workload, container: Json, *, sentinel: bool = False) -> None:
+    def __init__(self, workload: DeclaredWorkload, container: Json, *, sentinel: bool = False) -> None:
         self._workload, self._container, self._sentinel = workload, container, sentinel
         foreign = pattern("redis.server_files" if sentinel else "redis.sentinel_files")
         self._sources, self._text = workload.sources(container), _AFTER_START.sub("", workload.text(container, foreign))

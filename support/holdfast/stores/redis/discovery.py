@@ -10,7 +10,7 @@ from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.proxies import Proxy, by_store, proxies_in
 from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_for_writes, with_ways
-from holdfast.discovery.workload import Found, PromisesAtRisk, Workload, merged, nearest, port_of
+from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged, nearest, port_of
 from holdfast.findings import rules as general
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
@@ -27,16 +27,16 @@ _NO_FAILOVER = general.NO_FAILOVER.found(
 )
 
 
-def is_redis(one: Workload) -> bool:
+def is_redis(one: DeclaredWorkload) -> bool:
     return bool(_server_of(one) or _sentinel_of(one))
 
 
-def caches(_: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
+def caches(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
     """Each Redis there. Sentinels and proxies belong to the one with which they share a pod, or most else."""
     servers = {one: its for one in workloads if (its := _server_of(one))}
     groups, lone = _grouped(servers)
     yield from (Found("", one.name, "a Redis that is only a replica of another one", {}, covers=[one]) for one in lone)
-    watched: dict[Workload, tuple[Workload, Json]] = {}
+    watched: dict[DeclaredWorkload, tuple[DeclaredWorkload, Json]] = {}
     for one, watcher in ((one, its) for one in workloads if (its := _sentinel_of(one))):
         beside = next((group for group in groups if one.name in group.names and one.kind == group.kind), None)
         if group := beside or nearest(one, [group for group in groups if group.size > 1] or list(groups)):
@@ -50,38 +50,38 @@ def caches(_: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
         yield found if "cluster" in found.entry else _with_ways(found, before[group], mentions)
 
 
-def _server_of(one: Workload) -> Json | None:
+def _server_of(one: DeclaredWorkload) -> Json | None:
     return one.server(_PORT, pattern("redis.servers"), other=_SENTINEL_PORT)
 
 
-def _sentinel_of(one: Workload) -> Json | None:
+def _sentinel_of(one: DeclaredWorkload) -> Json | None:
     return one.server(_SENTINEL_PORT, pattern("redis.sentinels"), other=_PORT)
 
 
-def _is_cluster(one: Workload, server: Json) -> bool:
+def _is_cluster(one: DeclaredWorkload, server: Json) -> bool:
     ports = [port["containerPort"] for port in server.get("ports", [])]
     return _CLUSTER_PORT in ports or bool(pattern("redis.cluster").search(one.text(server)))
 
 
-def _grouped(servers: Mapping[Workload, Json]) -> tuple[dict[Workload, Json], list[Workload]]:
+def _grouped(servers: Mapping[DeclaredWorkload, Json]) -> tuple[dict[DeclaredWorkload, Json], list[DeclaredWorkload]]:
     """Those of one owner are one Redis, and a replica belongs to the master that it names; then the other replicas."""
     copies = [one for one, its in servers.items() if one.is_replica_only(its) or Configuration(one, its).is_replica]
-    groups: dict[object, list[Workload]] = {}
+    groups: dict[object, list[DeclaredWorkload]] = {}
     for one in (one for one in servers if one not in copies):
         release = one.labels.get("app.kubernetes.io/instance") if _is_cluster(one, servers[one]) else ""
         groups.setdefault(one.owner or release or one, []).append(one)
-    members, lone = {group[0]: group for group in groups.values()}, list[Workload]()
+    members, lone = {group[0]: group for group in groups.values()}, list[DeclaredWorkload]()
     for one in copies:
         master = nearest(one, [first for first in members if first.kind == one.kind])
         (members[master] if master else lone).append(one)
     return {merged(group): servers[first] for first, group in members.items()}, lone
 
 
-def _servers(one: Workload) -> str:
+def _servers(one: DeclaredWorkload) -> str:
     return f"a Redis of {one.size} servers" if one.size > 1 else "a single Redis"
 
 
-def _found(one: Workload, server: Json, what: str, more: Mapping[str, Any], risks: Sequence[str]) -> Found:
+def _found(one: DeclaredWorkload, server: Json, what: str, more: Mapping[str, Any], risks: Sequence[str]) -> Found:
     """`more`: the keys that say what fails it over, if anything does."""
     told, port = Configuration(one, server), port_of(server, _PORT)
     first = one.services_for("leading") or replace(one, others=()).leading_to(port)
@@ -103,7 +103,7 @@ def _found(one: Workload, server: Json, what: str, more: Mapping[str, Any], risk
     return Found("redis", one.name, what, entry, risks, unseen, {}, [one], one.shut_out(port))
 
 
-def _unwatched(one: Workload, server: Json) -> Found:
+def _unwatched(one: DeclaredWorkload, server: Json) -> Found:
     told = Configuration(one, server)
     if _is_cluster(one, server):
         if told.said(hint("redis.replicas_each")) == "0":
@@ -128,7 +128,7 @@ def _unwatched(one: Workload, server: Json) -> Found:
     return replace(found, unseen=[*found.unseen, "whether its servers replicate, and if so which is the master"])
 
 
-def _watched(one: Workload, server: Json, sentinel: Workload, watcher: Json) -> Found:
+def _watched(one: DeclaredWorkload, server: Json, sentinel: DeclaredWorkload, watcher: Json) -> Found:
     told = Configuration(sentinel, watcher, sentinel=True)
     usual, port = SentinelSection.model_fields, port_of(watcher, _SENTINEL_PORT)
     master, quorum, silent_ms = told.master, told.quorum, told.silent_ms
@@ -177,7 +177,7 @@ def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Fo
     return with_ways(found, [*(one.address(port) for one in writing), *services, last], usual, mentions, asked)
 
 
-def _quorum_risks(sentinel: Workload, quorum: int) -> Iterator[Finding]:
+def _quorum_risks(sentinel: DeclaredWorkload, quorum: int) -> Iterator[Finding]:
     """Whether enough Sentinels remain to elect a master, also when one of them or a node is lost."""
     needed = max(quorum, sentinel.size // 2 + 1)  # the quorum finds the master away, most of them choose another one
     if needed > sentinel.size:

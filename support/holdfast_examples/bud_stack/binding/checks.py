@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, steadily
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import Asked, Attempt, Reason, Tried
+from holdfast.scenario.refusals import Asked, Reason, RefusalAttempt, Tried
 from holdfast.scenario.world import World
 
 Complaints = Callable[[], Sequence[str]]
@@ -92,10 +92,10 @@ def demand_accepted(world: World, proviso: str) -> None:
     expect(found, nothing_wrong(f"accepted {proviso}"), f"It was not accepted {proviso} either")
 
 
-def attempted(world: World, what: str, tried: Sequence[Tried], changes: Complaints) -> Attempt:
+def attempted(world: World, what: str, tried: Sequence[Tried], changes: Complaints) -> RefusalAttempt:
     """Keeps it for all sentences that speak of refusals and of answers."""
     world.things.put(Asked(what, [one.answer for one in tried]))
-    world.things.put(attempt := Attempt(what, tried, changes))
+    world.things.put(attempt := RefusalAttempt(what, tried, changes))
     return attempt
 
 

@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.refusals import Asked, Attempt, Tried
+from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried
 from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
@@ -106,8 +106,8 @@ def _flood(last: Answer) -> guessing.Flood:
     return guessing.Flood([_OK, last], Rate(attempts=1, seconds=10))
 
 
-def _choice(told: Answer) -> Attempt:
-    return Attempt("Choosing the cluster", [Tried("the choice", told)])
+def _choice(told: Answer) -> RefusalAttempt:
+    return RefusalAttempt("Choosing the cluster", [Tried("the choice", told)])
 
 
 _OF_PEOPLE = {

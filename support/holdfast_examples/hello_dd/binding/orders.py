@@ -15,7 +15,7 @@ from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import Row
 from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import Asked, Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.doors import demand_open
@@ -213,7 +213,7 @@ def _with_quantity(good: Any, quantity: object) -> Any:
     return {**good, "items": [{**good["items"][0], "quantity": quantity}]}
 
 
-def enter_mistakes(world: World, table: Any) -> Attempt:
+def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
     """A customer places an order with each mistake of the table."""
     system, product = store_of(world), world.things.get(Product)
     good = {"items": [api.line(product.id)], "customerId": new_customer()}
@@ -224,4 +224,4 @@ def enter_mistakes(world: World, table: Any) -> Attempt:
     def changes() -> Sequence[str]:
         return differences(before, _traces(world), list(before))
 
-    return Attempt("An order with a mistake", tried, changes, _SETTLED_S)
+    return RefusalAttempt("An order with a mistake", tried, changes, _SETTLED_S)

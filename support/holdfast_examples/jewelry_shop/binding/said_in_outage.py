@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.scenario.incident import Incident
+from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, ask_how_it_is, buy_at_instances
@@ -52,7 +52,7 @@ class HealthInOutage:
 
 def health(world: World) -> HealthInOutage:
     """Waits for the end of the freeze and gathers what was said during it. Raises Unknown when it was bad before."""
-    story = world.incident
+    story = incident_of(world)
     story.stop_all(story.end())  # a later step may count the customers from then on
     asked = story.traffic.attempts(READY, ALIVE)
     earlier = [one for one in asked if one.end < story.fault]

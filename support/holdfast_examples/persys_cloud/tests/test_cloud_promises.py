@@ -21,7 +21,7 @@ from holdfast_examples.persys_cloud.binding.workloads.sights import against
 from holdfast_examples.persys_cloud.tests import sights as seen
 from holdfast_examples.persys_cloud.tests.sights import END, JOB, ON_A, ORDER, RECORD, RUNS, START, answer, asked, story
 from holdfast_lab.sabotage import catalogue
-from holdfast_lab.systems import System
+from holdfast_lab.systems import ExampleSystem
 
 EXITED = replace(ON_A, running=False)
 PINNED = replace(ORDER, body={"id": "w", "labels": {"node": "a"}})
@@ -120,4 +120,7 @@ def test_every_promise_has_a_sabotage_and_belongs_to_exactly_one_script() -> Non
     scripts = [part for part in document() if (part.system, part.group) == ("persys-cloud", "scripts")]
     assert sorted(promise for part in scripts for promise in part.promises) == own
     assert all(part.tag for part in scripts)
-    assert sorted({promise for one in catalogue(System("persys-cloud")).values() for promise in one.must_fail}) == own
+    assert (
+        sorted({promise for one in catalogue(ExampleSystem("persys-cloud")).values() for promise in one.must_fail})
+        == own
+    )

@@ -12,7 +12,7 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.calls.proxy import proxy_of
 from holdfast.clients import jwt
 from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing
@@ -27,7 +27,7 @@ _WRITTEN_S = 10.0  # seconds until a call is in the log that the cluster shows; 
 _DIGITS = 16  # of the digest by which the fault proxy tells a sign-in
 
 
-def pretend(world: World, what: str) -> Attempt:
+def pretend(world: World, what: str) -> RefusalAttempt:
     """Somebody changes and removes the listing of a seller, through the monolith and past it, and looks at it.
 
     Raises Unknown when the seller's own sign-in is refused, too: then nothing is proved.
@@ -48,7 +48,7 @@ def pretend(world: World, what: str) -> Attempt:
             (answer,) = system.ask([(who, who.call(deed, one))], token=_token(system, who, what))
             told = accepted if what == _STRANGER else f"{what} was accepted {way}"
             tried.append(Tried(f"to {deed} a listing with {what}", answer, told))
-    return Attempt(f"Changing a listing with {what}", tried, _watch(system, one), _SETTLED_S)
+    return RefusalAttempt(f"Changing a listing with {what}", tried, _watch(system, one), _SETTLED_S)
 
 
 def _token(system: Svetu, who: Person, what: str) -> str:
@@ -84,7 +84,7 @@ _MISTAKES: Mapping[str, Mapping[str, Any]] = {
 }
 
 
-def enter_mistakes(world: World, table: Any) -> Attempt:
+def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
     """A seller publishes a listing with each mistake of the table, on either side and past the monolith."""
     system, tried = market_of(world), list[Tried]()
     demand_open(system.profile, "copier")
@@ -104,7 +104,7 @@ def enter_mistakes(world: World, table: Any) -> Attempt:
             f"{number} listings with a mistake are stored in the {side}" for side, number in found.items() if number
         ]
 
-    return Attempt("A listing with a mistake", tried, changes, _SETTLED_S)
+    return RefusalAttempt("A listing with a mistake", tried, changes, _SETTLED_S)
 
 
 def _digest(token: str) -> str:

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from .api import PATHS, Follower, State
-from .node import Addresses, Nft
+from .node import Nft, PodAddresses
 from .table import Ruleset, frame_mark, render
 
 _LOOK_S = 0.05  # poll interval for the node's pod addresses: less than a container needs to start
@@ -18,10 +18,10 @@ _AGAIN_S = 1.0  # seconds before the next attempt when the kernel has refused
 READY = Path("/tmp/fenced")  # noqa: S108 (the agent's own container): exists while the rules are current
 
 
-class Agent:
+class PolicyAgent:
     """Renders the rules whenever something changes, and retries if they could not be applied."""
 
-    def __init__(self, node: str, state: State, addresses: Addresses, nft: Nft) -> None:
+    def __init__(self, node: str, state: State, addresses: PodAddresses, nft: Nft) -> None:
         self._node, self._state, self._addresses, self._nft = node, state, addresses, nft
         self._rendered: tuple[int, dict[str, str]] | None = None
         self._placed: Ruleset | None = None
@@ -68,7 +68,7 @@ def main() -> None:
     state = State()
     for kind in PATHS:
         Follower(kind, state).start()
-    agent = Agent(os.environ["NODE_NAME"], state, Addresses(), Nft())
+    agent = PolicyAgent(os.environ["NODE_NAME"], state, PodAddresses(), Nft())
     pause = _LOOK_S
     while True:
         with state.changed:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from .model import Cluster, read_pod, uid_of
+from .model import ClusterState, read_pod, uid_of
 
 _ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 WATCH_S = 60  # seconds after which the server ends a watch; the next one goes on from its last version
@@ -34,7 +34,7 @@ class State:
 
     def __init__(self) -> None:
         self.changed = threading.Condition()
-        self.cluster = Cluster()
+        self.cluster = ClusterState()
         self.revision = 0
         self._listed: set[str] = set()
         self._followed: set[str] = set()
@@ -128,7 +128,7 @@ class Follower(threading.Thread):
             os._exit(1)  # the kubelet starts the agent again; the table stays as it is
 
     def _list_and_watch(self) -> None:
-        with Connection() as connection:
+        with ApiConnection() as connection:
             whole = json.load(connection.get(PATHS[self._kind], {}))
         self._state.replace(self._kind, whole["items"])
         version = whole["metadata"]["resourceVersion"]
@@ -137,7 +137,7 @@ class Follower(threading.Thread):
 
     def _watch(self, version: str) -> str:
         query = {"watch": "true", "allowWatchBookmarks": "true", "timeoutSeconds": WATCH_S, "resourceVersion": version}
-        with Connection() as connection:
+        with ApiConnection() as connection:
             answer = connection.get(PATHS[self._kind], query)
             self._state.follow(self._kind, following=True)
             for line in iter(answer.readline, b""):
@@ -151,7 +151,7 @@ class Follower(threading.Thread):
         return version
 
 
-class Connection:
+class ApiConnection:
     """One connection to the API with the permissions of the agent's account."""
 
     def __init__(self) -> None:
@@ -159,7 +159,7 @@ class Connection:
         context = ssl.create_default_context(cafile=str(_ACCOUNT / "ca.crt"))
         self._http = http.client.HTTPSConnection(host, port, timeout=_CONNECT_S, context=context)
 
-    def __enter__(self) -> Connection:
+    def __enter__(self) -> ApiConnection:
         return self
 
     def __exit__(self, *_: object) -> None:

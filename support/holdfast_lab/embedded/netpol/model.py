@@ -23,7 +23,7 @@ class Port:
 
 
 @dataclass(frozen=True)
-class Pod:
+class NetworkedPod:
     """A pod with a network of its own that has not ended."""
 
     namespace: str
@@ -36,22 +36,22 @@ class Pod:
 
 
 @dataclass
-class Cluster:
+class ClusterState:
     """What the API tells: pods by uid, labels of namespaces by name, policies by namespace and name."""
 
-    pods: dict[str, Pod] = field(default_factory=dict)
+    pods: dict[str, NetworkedPod] = field(default_factory=dict)
     namespaces: dict[str, Labels] = field(default_factory=dict)
     policies: dict[tuple[str, str], Json] = field(default_factory=dict)
 
 
-def read_pod(body: Json) -> Pod | None:
+def read_pod(body: Json) -> NetworkedPod | None:
     """The pod, or None when policies do not concern it: it shares its node's network, or has ended."""
     metadata, spec, status = body["metadata"], body["spec"], body.get("status", {})
     if spec.get("hostNetwork") or status.get("phase") in _ENDED:
         return None
     containers = [*spec.get("initContainers", []), *spec["containers"]]
     ports = [port for container in containers for port in container.get("ports", []) if port.get("name")]
-    return Pod(
+    return NetworkedPod(
         namespace=metadata["namespace"],
         name=metadata["name"],
         uid=uid_of(body),

@@ -19,7 +19,7 @@ _STEP_NS = 1_000_000_000  # far more than the steps of any file system's clock (
 _NFT_S = 20.0  # seconds for one transaction; it takes 0.02
 
 
-class Addresses:
+class PodAddresses:
     """Addresses that the node has given to pods. A file that has been read is not read again."""
 
     def __init__(self, folder: Path = GIVEN) -> None:

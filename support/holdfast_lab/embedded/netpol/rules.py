@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from .model import Cluster, Json, Pod, selects
+from .model import ClusterState, Json, NetworkedPod, selects
 
 Direction = Literal["Ingress", "Egress"]
 Network = ipaddress.IPv4Network
@@ -24,10 +24,10 @@ _SIDE = {"Ingress": ("from", "saddr"), "Egress": ("to", "daddr")}
 class Rules:
     """Reads the policies of a cluster; `addresses` are those that pods really have, by uid."""
 
-    cluster: Cluster
+    cluster: ClusterState
     addresses: Mapping[str, str]
 
-    def permits(self, pod: Pod, direction: Direction) -> list[str] | None:
+    def permits(self, pod: NetworkedPod, direction: Direction) -> list[str] | None:
         """The matches of what a pod may receive or send; None when no policy of that direction selects it."""
         policies = [policy for policy in self._policies(pod.namespace) if self._concerns(policy, pod, direction)]
         if not policies:
@@ -42,12 +42,12 @@ class Rules:
         return [body for (home, _), body in sorted(self.cluster.policies.items()) if home == namespace]
 
     @staticmethod
-    def _concerns(policy: Json, pod: Pod, direction: Direction) -> bool:
+    def _concerns(policy: Json, pod: NetworkedPod, direction: Direction) -> bool:
         spec = policy["spec"]
         usual = ["Ingress", "Egress"] if "egress" in spec else ["Ingress"]
         return direction in (spec.get("policyTypes") or usual) and selects(spec.get("podSelector") or {}, pod.labels)
 
-    def _matches(self, rule: Json, namespace: str, pod: Pod, direction: Direction) -> Iterator[str]:
+    def _matches(self, rule: Json, namespace: str, pod: NetworkedPod, direction: Direction) -> Iterator[str]:
         word, side = _SIDE[direction]
         peers = rule.get(word) or None  # absent or empty: all peers
         ports = rule.get("ports") or None  # absent and empty both mean: every port of every protocol
@@ -82,12 +82,12 @@ class Rules:
         blocks = [network for peer in peers if "ipBlock" in peer for network in _block(peer["ipBlock"])]
         return {*blocks, *(Network(self.addresses[pod.uid]) for pod in self._pods(peers, namespace))}
 
-    def _pods(self, peers: Sequence[Json] | None, namespace: str) -> list[Pod]:
+    def _pods(self, peers: Sequence[Json] | None, namespace: str) -> list[NetworkedPod]:
         """Pods with an address that any of the peers means."""
         known = [pod for uid, pod in sorted(self.cluster.pods.items()) if self.addresses.get(uid)]
         return [pod for pod in known if peers is None or any(self._means(peer, pod, namespace) for peer in peers)]
 
-    def _means(self, peer: Json, pod: Pod, namespace: str) -> bool:
+    def _means(self, peer: Json, pod: NetworkedPod, namespace: str) -> bool:
         by_pod, by_namespace = peer.get("podSelector"), peer.get("namespaceSelector")
         if by_pod is None and by_namespace is None:  # a block of addresses, or nothing at all
             return False
@@ -142,7 +142,7 @@ def _range(port: Json) -> tuple[int, int]:
     return int(port["port"]), int(port.get("endPort") or port["port"])
 
 
-def _named(pod: Pod, port: Json) -> list[tuple[int, int]]:
+def _named(pod: NetworkedPod, port: Json) -> list[tuple[int, int]]:
     wanted = port["port"], port.get("protocol") or "TCP"
     return [(known.number, known.number) for known in pod.ports if (known.name, known.protocol) == wanted]
 

@@ -14,7 +14,7 @@ import hashlib
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 
-from .model import Cluster, Pod
+from .model import ClusterState, NetworkedPod
 from .rules import Direction, Rules
 
 TABLE = "inet holdfast_fences"
@@ -116,7 +116,7 @@ def new_frame() -> str:
     return f"add table {TABLE}\ndelete table {TABLE}\n{FRAME}add chain {TABLE} {frame_mark()}\n"
 
 
-def render(cluster: Cluster, node: str, here: Mapping[str, str]) -> Ruleset:
+def render(cluster: ClusterState, node: str, here: Mapping[str, str]) -> Ruleset:
     """The rules for the pods of one node; `here` maps each address on it to a pod uid.
 
     A pod that the API does not know, or whose address it also gives to another pod, stays blocked: other nodes would
@@ -135,18 +135,18 @@ def render(cluster: Cluster, node: str, here: Mapping[str, str]) -> Ruleset:
     return Ruleset(sending, receiving, chains)
 
 
-def _addresses(cluster: Cluster, node: str, here: Mapping[str, str]) -> dict[str, str]:
+def _addresses(cluster: ClusterState, node: str, here: Mapping[str, str]) -> dict[str, str]:
     """Addresses by uid: of the node's own pods as the node knows them, of all others as the API tells."""
     elsewhere = {uid: pod.address for uid, pod in cluster.pods.items() if pod.node != node and pod.address}
     return elsewhere | {uid: address for address, uid in here.items() if uid in cluster.pods}
 
 
-def _claimed_by_another(cluster: Cluster, own: Pod, node: str, address: str) -> bool:
-    others: Iterable[Pod] = (pod for pod in cluster.pods.values() if pod.uid != own.uid and pod.node == node)
+def _claimed_by_another(cluster: ClusterState, own: NetworkedPod, node: str, address: str) -> bool:
+    others: Iterable[NetworkedPod] = (pod for pod in cluster.pods.values() if pod.uid != own.uid and pod.node == node)
     return any(pod.address == address for pod in others)
 
 
-def _verdict(rules: Rules, pod: Pod, direction: Direction, chains: dict[str, tuple[str, ...]]) -> str:
+def _verdict(rules: Rules, pod: NetworkedPod, direction: Direction, chains: dict[str, tuple[str, ...]]) -> str:
     # Permitted egress must also pass the receiver's ingress rules.
     permitted, prefix = ("goto landed", "from") if direction == "Egress" else ("accept", "to")
     matches = rules.permits(pod, direction)

@@ -9,7 +9,7 @@ import os
 import threading
 from typing import Any
 
-from ..netpol.api import WATCH_S, Connection, Gone
+from ..netpol.api import WATCH_S, ApiConnection, Gone
 from .provisioner import CLAIMS, VOLUMES, Provisioner
 
 _AGAIN_S = 1.0  # seconds before the next attempt after an error
@@ -17,7 +17,7 @@ _API_ERRORS = (OSError, http.client.HTTPException, ValueError, Gone)
 
 
 def _call(method: str, path: str, body: Any = None) -> Any:
-    with Connection() as connection:
+    with ApiConnection() as connection:
         return json.load(connection.request(method, path, body))
 
 
@@ -25,7 +25,7 @@ def _watch(path: str, changed: threading.Event) -> None:
     """A watch without a version begins with all objects, so nothing is missed between two of them."""
     while True:
         try:
-            with Connection() as connection:
+            with ApiConnection() as connection:
                 for _ in connection.get(path, {"watch": "true", "timeoutSeconds": WATCH_S}):
                     changed.set()
         except _API_ERRORS as error:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, PromisesAtRisk, Workload
+from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk
 from holdfast.kube import Json
 from holdfast.stores.store import Kind
 from holdfast_etcd.store import Etcd, EtcdSection
@@ -15,11 +15,11 @@ _PORT = 2379
 _AT_RISK = PromisesAtRisk(spare="DB-103", readiness="DB-102", budget="DB-102", machines="DB-103", volume="DB-104")
 
 
-def _server_of(one: Workload) -> Json | None:
+def _server_of(one: DeclaredWorkload) -> Json | None:
     return one.server(_PORT, re.compile(r"^etcd "))
 
 
-def _discover(_: Namespace, workloads: Sequence[Workload]) -> Iterator[Found]:
+def _discover(_: Namespace, workloads: Sequence[DeclaredWorkload]) -> Iterator[Found]:
     for one, server in ((one, server) for one in workloads if (server := _server_of(one))):
         headless = [body["metadata"]["name"] for body in one.services if body["spec"].get("clusterIP") == "None"]
         if headless:

@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from holdfast_lab.embedded.netpol.model import Cluster, Pod, Port
+from holdfast_lab.embedded.netpol.model import ClusterState, NetworkedPod, Port
 from holdfast_lab.embedded.netpol.node import Nft
 from holdfast_lab.embedded.netpol.table import new_frame, render
 from support.tests.acceptance.fences.table import PODS, SITUATIONS, A, B, Situation, with_addresses
@@ -111,13 +111,13 @@ def _serve(place: str, *words: str) -> None:
 
 def impose(situation: Situation) -> None:
     """Puts the fences of a situation on every machine, as the agent would."""
-    cluster = Cluster(namespaces={A: {"team": "a"}, B: {"team": "b"}})
+    cluster = ClusterState(namespaces={A: {"team": "a"}, B: {"team": "b"}})
     for name, machine in PODS.items():
         own = name.partition("/")[2]
         labels = {"app": situation.labels.get(name, own), "role": own}
         home = A if name.startswith("a/") else B
         ports = (Port("http", "TCP", 8080),)
-        cluster.pods[name] = Pod(home, own, name, f"m{machine}", _ADDRESSES[name], labels, ports)
+        cluster.pods[name] = NetworkedPod(home, own, name, f"m{machine}", _ADDRESSES[name], labels, ports)
     for policy in with_addresses(situation.policies, _ADDRESSES.__getitem__):
         cluster.policies[A, policy["metadata"]["name"]] = policy
     for machine in _MACHINES:

@@ -327,12 +327,12 @@ def test_growth_is_promised_only_where_something_of_the_website_grows(tmp_path: 
 def test_a_machine_is_taken_that_carries_an_instance_of_the_website(world: World, node_faults: Any) -> None:
     world.suite.platform = fake(node_faults=node_faults)
     nodes.LOADS["an instance of the website"](world)
-    machine = world.things.get(nodes.Node)
+    machine = world.things.get(nodes.DoomedNode)
     assert (machine.name, machine.lacking, list(machine.pods)) == ("three", [], ["front", "server"])
 
 
 def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> None:
-    lost = nodes.LostNode(world, fake(), None, nodes.Node("two", {}), entrances=[])
+    lost = nodes.LostNode(world, fake(), None, nodes.DoomedNode("two", {}), entrances=[])
     before = world.installation.parts.ready_pods("server")
     lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
     assert lost.explain(NOTHING, 60) == ["every pod was on the lost node: server"]

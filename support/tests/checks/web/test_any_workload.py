@@ -99,11 +99,11 @@ def pods(world: World) -> list[str]:
 )
 def test_an_entry_that_names_no_one_thing_is_a_mistake(entry: Json, told: str) -> None:
     with pytest.raises(ValidationError, match=told):
-        model.Workload.model_validate(entry)
+        model.WorkloadSection.model_validate(entry)
 
 
 def test_a_list_of_one_name_is_that_name() -> None:
-    assert model.Workload.model_validate({"deployment": ["a", "a"]}).deployment == "a"
+    assert model.WorkloadSection.model_validate({"deployment": ["a", "a"]}).deployment == "a"
 
 
 def test_several_deployments_are_one_workload(tmp_path: Path, home: Home) -> None:

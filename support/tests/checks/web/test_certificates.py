@@ -23,7 +23,7 @@ from holdfast.profiles import load_profile
 from holdfast.profiles.website import Web
 from holdfast_lab.sabotage import catalogue
 from holdfast_lab.secret_values import missing
-from holdfast_lab.systems import SETUPS, System
+from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
 from support.tests.fakes.certificates import issue, served
 
@@ -156,7 +156,7 @@ def test_a_service_may_have_any_of_its_names(tmp_path: Path, home: Home, name: s
 @pytest.mark.parametrize("own_default", [False, True], ids=["as Contour", "as Traefik"])
 def test_the_notes_are_trusted_until_they_are_sabotaged(tmp_path: Path, home: Home, own_default: bool) -> None:
     """Traefik shows a certificate of its own in the place of one that has another name."""
-    notes = System("notes", SETUPS)
+    notes = ExampleSystem("notes", SETUPS)
     sabotage, made = catalogue(notes)["WB-S-09"], missing(notes.secrets, {}, notes.namespace)
     authority = load_profile(str(notes.folder / "profile-https.yaml")).site.authority
     for name, values in made.items():

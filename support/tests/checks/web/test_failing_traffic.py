@@ -21,7 +21,7 @@ from holdfast.observer.observer import Observer
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.runner import lifecycle
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic, traffic_guard
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.outages import outages_of
 from holdfast.scenario.traffic_guard import TrafficFails
@@ -81,7 +81,7 @@ class Site:
 
     def visited(self):
         world = self.world()
-        traffic.begin(world, replace(world.installation.customers("looking at pages"), needed=NEEDED))
+        traffic_guard.begin(world, replace(world.installation.customers("looking at pages"), needed=NEEDED))
         return world
 
     def get(self):
@@ -167,7 +167,7 @@ def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the
     site.status = lambda probe, _: 500 if probe == "beside" else 200
     world, probe = site.world(), HttpProbe("beside", 50, [f"http://127.0.0.1:{site.port}/"])
     plan = ProbePlan([replace(probe, name="looks"), probe], WITHIN_S, unguarded=["beside"])
-    traffic.begin(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
+    traffic_guard.begin(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
     rollout.release(world)
     assert site.broken()
 

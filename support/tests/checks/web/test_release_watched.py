@@ -24,7 +24,7 @@ from holdfast.kube.rollouts import gap_in_rollout
 from holdfast.observer.agent.runs import Runs
 from holdfast.observer.agent.server import Server
 from holdfast.observer.observer import Observer
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic_guard
 from holdfast.scenario.world import World
 from support.tests.checks.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
 from support.tests.checks.web.test_any_workload import release_without_image
@@ -88,7 +88,9 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
         made = world_of(tmp_path, home, text)
         made.installation._observer = lambda: Observer(home.as_cluster())  # type: ignore[assignment]
         looking = made.installation.customers("looking at pages")
-        traffic.begin(made, replace(looking, needed=5 * NEEDED, needed_in_release=NEEDED, needed_in_effect=NEEDED))
+        traffic_guard.begin(
+            made, replace(looking, needed=5 * NEEDED, needed_in_release=NEEDED, needed_in_effect=NEEDED)
+        )
         monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy
         yield made
         made.traffic.stop_all()

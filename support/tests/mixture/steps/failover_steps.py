@@ -12,7 +12,7 @@ from holdfast.report.attach import attach_all, attach_figures, attach_svg, attac
 from holdfast.report.charts import FAIL, INFO, OK, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
 from holdfast.report.diagnostics import collect
 from holdfast.report.metrics import Answers
-from holdfast.report.outages import Outage
+from holdfast.report.outages import PublishedOutage
 
 RATES = {
     "reads at the entrance": 20,
@@ -55,7 +55,7 @@ def chart(until: float) -> FailoverChart:
 def figures(until: float) -> None:
     """Attaches the chart's figures with what they depend on."""
     attach_svg("what the shoppers saw", failover_chart(chart(until)))
-    Outage("sales at the entrance", until - 0.45, until + 0.2, 30, tried=900).attach()
+    PublishedOutage("sales at the entrance", until - 0.45, until + 0.2, 30, tried=900).attach()
     Answers("sales at the entrance", "in normal operation", 15.0, 0, {30: 290, 90: 10}).attach()
     rows = [
         ("Down for at least", f"{until - 0.45:.1f} s", "first to last failed sale, 20 attempts a second"),

@@ -7,7 +7,7 @@ import re
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from holdfast.base import interrupts
 from holdfast.base.waiting import Unknown
@@ -17,9 +17,7 @@ from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import SEQ, Done
 from holdfast.profiles.actions import Action
 from holdfast.report.redaction import REDACTOR, redact
-
-if TYPE_CHECKING:  # avoids an import cycle
-    from holdfast.scenario.installation import Installation
+from holdfast.scenario.installation import Installation
 
 Session = Mapping[str, Any]
 

@@ -19,7 +19,7 @@ from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import Action, placeholders
 from holdfast.profiles.sentences import Said
-from holdfast.scenario import traffic
+from holdfast.scenario import traffic_guard
 from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.world import World
 
@@ -120,7 +120,7 @@ def repeat(world: World, who: str, text: str, table: Any = None) -> None:
     if not guard_of(world).struck:
         repeated.demand_room(customer, made)
     system, begin = customer.system, partial(repeated.start, customer, made, text)
-    traffic.begin(world, outside.beside(system, begin, system.pace(repeated.RATE)))
+    traffic_guard.begin(world, outside.beside(system, begin, system.pace(repeated.RATE)))
 
 
 def _customer(world: World, who: str, text: str) -> tuple[Customer, list[Said]]:

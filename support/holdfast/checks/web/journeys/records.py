@@ -13,7 +13,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.customer import Customer, Session, hangs, target_of, wrong_answer
-from holdfast.checks.web.journeys.script import Script, Step, Write
+from holdfast.checks.web.journeys.script import Script, Step, WritingAction
 from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import Done
 from holdfast.observer.leftovers import Leftover, Share
@@ -27,7 +27,7 @@ _GONE = (404, 410)
 _NO_NUMBER = 1_999_999_999  # fits an integer column, and is hardly ever used
 
 
-def leftover_of(customer: Customer, write: Write) -> Leftover:
+def leftover_of(customer: Customer, write: WritingAction) -> Leftover:
     """What stays of this write when its clean-up does not run, or fails."""
     short = customer.system.profile.site.write
     is_short = short is not None and write.sentence in short.actions
@@ -47,7 +47,7 @@ class Records:
 
     customer: Customer
     made_by: Script
-    write: Write
+    write: WritingAction
     # Occurrences of its {id} in the answer for a record that was written once, and for one that never was: a page may
     # echo what was asked for. Equal: only the expectations of the reading action tell.
     once: int = 0

@@ -37,7 +37,7 @@ class Names:
 
 
 @dataclass(frozen=True, slots=True)
-class Write:
+class WritingAction:
     """An action that creates something, with the steps that find and remove it; either may be empty."""
 
     sentence: str
@@ -52,7 +52,7 @@ class Script:
     actions: Mapping[str, Action]
     names: Names | None = None  # None: {id} stays what it is
     steps: list[Step] = field(default_factory=list)
-    writes: list[Write] = field(default_factory=list)
+    writes: list[WritingAction] = field(default_factory=list)
     sign_in: list[Step] = field(default_factory=list)  # of the last sentence that signs in
 
     def add(self, said: Said, given: Given = (), outer: Sequence[int] = ()) -> Script:
@@ -67,7 +67,9 @@ class Script:
             kept = {name for one in sentences.within(self.actions, said.name) for name in one.keep}
             same = [(name, value) for name, value in values if name not in kept]  # else: of the record it was given
             self.writes.append(
-                Write(said.sentence, *(self._apart(one, same) for one in (action.confirmed_by, action.undone_by)))
+                WritingAction(
+                    said.sentence, *(self._apart(one, same) for one in (action.confirmed_by, action.undone_by))
+                )
             )
         for sentence in action.steps:
             self.add(said_in(self.actions, sentence), values, writes)

@@ -11,7 +11,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Answer, Call
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.refusals import Asked, Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
@@ -80,7 +80,7 @@ def _replace(system: BudStack) -> None:
     sessions.withdraw(system, lambda _: call)
     who.password = new
     signing_up.confirmed(system, who)
-    system.world.things.put(Attempt("The old password", [Tried("the old password", system.ask(old))]))
+    system.world.things.put(RefusalAttempt("The old password", [Tried("the old password", system.ask(old))]))
 
 
 def _ask_too_often(system: BudStack) -> None:
@@ -122,7 +122,7 @@ _MISTAKES: Mapping[str, tuple[Callable[[BudStack, Person], Call], str]] = {
 }
 
 
-def with_mistakes(world: World, table: Any) -> Attempt:
+def with_mistakes(world: World, table: Any) -> RefusalAttempt:
     """Another customer for each of the table; each tries at once, so that no code ends by its age meanwhile."""
     demand_open(world.installation.profile, "refusal_codes")
     system, tried, changed = platform_of(world), [], list[str]()

@@ -12,7 +12,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients import jwt
 from holdfast.clients.http import Answer, Call
 from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
@@ -81,7 +81,7 @@ _LOG_INS: Mapping[str, Callable[[BudStack], Call]] = {
 }
 
 
-def log_in_wrongly(world: World, table: Any) -> Attempt:
+def log_in_wrongly(world: World, table: Any) -> RefusalAttempt:
     """Once for each mistake of the table."""
     system = platform_of(world)
     calls = {name: _LOG_INS[name](system) for name in mistakes_of(reworded(table, _FORMERLY), _LOG_INS)}
@@ -104,7 +104,7 @@ _FALSE: Mapping[str, Callable[[BudStack, str], str]] = {
 }
 
 
-def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str], list[Call]]) -> Attempt:
+def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str], list[Call]]) -> RefusalAttempt:
     system = platform_of(world)
     genuine, tried = system.log_in(system.customer)[kind], list[Tried]()
     changes = stored.watch_accounts(system)
@@ -115,7 +115,7 @@ def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str
     return attempted(world, "A false session", tried, changes)
 
 
-def open_pages(world: World, table: Any) -> Attempt:
+def open_pages(world: World, table: Any) -> RefusalAttempt:
     """Two pages that show something and one that stores something, with each false session of the table."""
 
     def calls(system: BudStack, token: str) -> list[Call]:
@@ -125,7 +125,7 @@ def open_pages(world: World, table: Any) -> Attempt:
     return _pretend(world, table, "access_token", calls)
 
 
-def renew_falsely(world: World, table: Any) -> Attempt:
+def renew_falsely(world: World, table: Any) -> RefusalAttempt:
     """With each false code of the table."""
     return _pretend(world, table, "refresh_token", lambda system, code: [renewing(system, code)])
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Race, attempted, left, not_accepted, nothing_wrong
@@ -100,7 +100,7 @@ DEEDS = {
 }
 
 
-def with_mistakes(world: World, table: Any) -> Attempt:
+def with_mistakes(world: World, table: Any) -> RefusalAttempt:
     """Another visitor for each of the table, who then tries to log in."""
     system, forms = platform_of(world), {}
     for name in mistakes_of(table, _MISTAKES):

@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Call
-from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Searched, Withdrawn, attempted, not_accepted
@@ -48,7 +48,7 @@ _KEYS: Mapping[str, Callable[[BudStack], str]] = {
 }
 
 
-def with_wrong_keys(world: World, table: Any) -> Attempt:
+def with_wrong_keys(world: World, table: Any) -> RefusalAttempt:
     """At every address of every instance: for the model of the scenario, or for one that nobody has deployed."""
     system = platform_of(world)
     keys = {name: _KEYS[name](system) for name in mistakes_of(table, _KEYS)}
@@ -91,7 +91,7 @@ _MISTAKES: Mapping[str, tuple[Callable[[Work], Call], str]] = {
 }
 
 
-def with_mistakes(world: World, table: Any) -> Attempt:
+def with_mistakes(world: World, table: Any) -> RefusalAttempt:
     """Each of the table, and a good one right after it."""
     demand_open(world.installation.profile, "refusal_codes")
     system, tried = platform_of(world), []

@@ -13,7 +13,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.clients.http import Call
 from holdfast.scenario import incident
 from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import Asked, Attempt, Tried
+from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import BudStack, Person, platform_of
@@ -152,4 +152,4 @@ def look_at(system: BudStack) -> None:
     calls = [looking(system, system.customer), looking(system, system.customer, SUMMING, metrics=["total_requests"])]
     tried = [Tried("the usage", one, "usage was shown that nobody could know") for one in system.ask_all(calls)]
     system.world.things.put(Asked("Looking at the usage", [one.answer for one in tried]))
-    system.world.things.put(Attempt("Looking at the usage", tried))
+    system.world.things.put(RefusalAttempt("Looking at the usage", tried))

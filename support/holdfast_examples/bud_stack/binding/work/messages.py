@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
@@ -79,7 +79,7 @@ def _deliver(make: Callable[[BudStack, Work], list[dict[str, Any]]]) -> Callable
             system.world.eventually(look, nothing_wrong("all handled"), _HANDLED_S, "Messages must arrive", pause=often)
         except Broken as broken:
             raise Unknown(str(broken)) from broken  # what has not arrived cannot have been passed over
-        system.world.things.put(Attempt("A message that does not count", (), changes))
+        system.world.things.put(RefusalAttempt("A message that does not count", (), changes))
 
     return deliver
 
@@ -97,7 +97,7 @@ def _unreadable(system: BudStack) -> None:
     mark, changes = system.unique(), stored.watch(system)
     _send(system, map(json.dumps, [told(work.id, "results", f"{mark}?"), {"id": mark, "data": '{"payl'}]))
     system.world.things.put(Unreadable(mark))
-    system.world.things.put(Attempt("An unreadable message", (), changes))
+    system.world.things.put(RefusalAttempt("An unreadable message", (), changes))
 
 
 MESSAGES: Mapping[str, Callable[[BudStack], None]] = {

@@ -9,7 +9,7 @@ from typing import Any
 import yaml
 
 from holdfast.clients.http import Call
-from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted
@@ -89,7 +89,7 @@ _OF_CLUSTERS: Mapping[str, Mistake] = {
 }
 
 
-def _try(system: BudStack, work: Work, known: Mapping[str, Mistake], table: Any, good: Call) -> Attempt:
+def _try(system: BudStack, work: Work, known: Mapping[str, Mistake], table: Any, good: Call) -> RefusalAttempt:
     calls = {name: known[name][0](system, work) for name in mistakes_of(reworded(table, _FORMERLY), known)}
     changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
     tried = [
@@ -100,7 +100,7 @@ def _try(system: BudStack, work: Work, known: Mapping[str, Mistake], table: Any,
     return attempted(system.world, "A form with a mistake", tried, changes)
 
 
-def in_model_form(world: World, table: Any) -> Attempt:
+def in_model_form(world: World, table: Any) -> RefusalAttempt:
     """Each mistake of the table, in the same form."""
     demand_open(world.installation.profile, "refusal_codes")
     system = platform_of(world)
@@ -108,7 +108,7 @@ def in_model_form(world: World, table: Any) -> Attempt:
     return _try(system, work, _OF_MODELS, table, forms.wishing(system, work))
 
 
-def in_cluster_form(world: World, table: Any) -> Attempt:
+def in_cluster_form(world: World, table: Any) -> RefusalAttempt:
     """Each mistake of the table, in the same form."""
     system = platform_of(world)
     work = forms.begin_cluster(system)
@@ -125,9 +125,9 @@ def go_on_as_stranger(system: BudStack) -> None:
     checks.allow(system.world, checks.OWNER, lambda: not_accepted([system.ask(own)]))
 
 
-def choose_anyway(system: BudStack) -> Attempt:
+def choose_anyway(system: BudStack) -> RefusalAttempt:
     """The operator chooses the cluster for another model, however it is."""
     work, cluster = forms.begin_model(system, system.customer), forms.shown_cluster(system, orders.the_cluster(system))
     system.surely(forms.wishing(system, work))
     answer = system.ask(forms.choosing(system, work, cluster["cluster_id"]))
-    return Attempt("Choosing the cluster", [Tried("the choice", answer)])
+    return RefusalAttempt("Choosing the cluster", [Tried("the choice", answer)])

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.refusals import Asked, Attempt, Tried
+from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import BudStack, Person
@@ -27,7 +27,7 @@ def _start(order: orders.Order, system: BudStack) -> None:
 def _press(times: int, system: BudStack) -> None:
     answers = forms.press(system, progress.the_work(system), times)
     system.world.things.put(Asked("Starting the work", answers))
-    system.world.things.put(Attempt("Starting the work", [Tried("it", one, SWALLOWED) for one in answers]))
+    system.world.things.put(RefusalAttempt("Starting the work", [Tried("it", one, SWALLOWED) for one in answers]))
 
 
 def _choose_again(system: BudStack) -> None:
@@ -42,7 +42,7 @@ def cancel(system: BudStack, who: Person | None = None) -> None:
     call = system.by(who or system.operator, forms.CANCELLING[work.kind], {"workflow_id": work.id})
     # While it goes on it changes by itself, and there is no time to lose.
     changes, begun = stored.watch(system) if work.now.status != progress.GOING else None, SYSTEM_CLOCK.now()
-    attempt = Attempt("The cancellation", [Tried("the cancellation", answer := system.ask(call))])
+    attempt = RefusalAttempt("The cancellation", [Tried("the cancellation", answer := system.ask(call))])
     system.world.things.put(replace(attempt, changes=changes) if changes else attempt)
     if answer.status == 200:
         work.changed, work.cancelled = begun, True

@@ -12,7 +12,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -70,13 +70,13 @@ def add_own(store: Store) -> Adding:
     return Adding(store, sent, store.owner.add_item(sent))
 
 
-def add_mistaken(system: JewelryShop, store: Store, mistake: str) -> Attempt:
+def add_mistaken(system: JewelryShop, store: Store, mistake: str) -> RefusalAttempt:
     """The owner takes a ring into stock that must be refused."""
     sent = store.description("RING", "750.00", 1)
     sent |= {"sku": store.pieces[0].sku} if mistake == "duplicate" else {"cost_price": "750.01"}
     changes = watch(system.truth, store.shop.tenant_id, "a refused ring")
     tried = Tried("a ring with a mistake", store.owner.add_item(sent))
-    return Attempt("Taking a ring with a mistake into stock", [tried], changes)
+    return RefusalAttempt("Taking a ring with a mistake into stock", [tried], changes)
 
 
 def _searches(sku: str) -> dict[str, str]:

@@ -10,7 +10,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import OpenShop
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
@@ -43,11 +43,13 @@ def create(world: World, company: str) -> None:
     world.things.put(Opening(*shop_of(world).request_shop(company)))
 
 
-def open_second(system: JewelryShop, company: str, first: OpenShop) -> Attempt:
+def open_second(system: JewelryShop, company: str, first: OpenShop) -> RefusalAttempt:
     """One attempt to open a shop under the short name of the first."""
     answer, _ = system.shops.request(company, first.slug)
     tried = Tried("a second shop under the same short name", answer)
-    return Attempt("Opening a shop under a name that is taken", [tried], lambda: left_of_second_shop(system, first))
+    return RefusalAttempt(
+        "Opening a shop under a name that is taken", [tried], lambda: left_of_second_shop(system, first)
+    )
 
 
 def stored_shop(system: JewelryShop, shop: OpenShop) -> Compared:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.scenario.refusals import Attempt, Tried, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, order
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
@@ -58,12 +58,12 @@ _MISTAKES: Mapping[str, Callable[[_Counter], Body]] = {
 }
 
 
-def enter_mistakes(world: World, table: Any) -> Attempt:
+def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
     """The mistakes of the table, in the scenario's shop."""
     return try_impossible_sales(shop_of(world), world.things.get(Store), mistakes_of(table, _MISTAKES))
 
 
-def try_impossible_sales(system: JewelryShop, store: Store, names: Sequence[str]) -> Attempt:
+def try_impossible_sales(system: JewelryShop, store: Store, names: Sequence[str]) -> RefusalAttempt:
     """Tries each sale once, through the public entrance, in a shop with two kinds of goods.
 
     What is stored is looked at after each of them, so that a trace is known by its mistake, and once more later.
@@ -75,4 +75,4 @@ def try_impossible_sales(system: JewelryShop, store: Store, names: Sequence[str]
         since = watch(system.truth, store.shop.tenant_id, _CULPRIT)
         tried.append(Tried(f"a sale with {name}", store.till.place(_MISTAKES[name](counter))))
         traces += [f"{name}: {text}" for text in since()]
-    return Attempt("A sale with a mistake", tried, lambda: [*traces, *since_all()], _SWEPT_S)
+    return RefusalAttempt("A sale with a mistake", tried, lambda: [*traces, *since_all()], _SWEPT_S)

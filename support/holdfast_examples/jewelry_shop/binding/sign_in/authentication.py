@@ -12,7 +12,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients import jwt
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer, Way
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor, order
@@ -116,21 +116,21 @@ def _as(shop: OpenShop, password: str) -> Body:
 PRETENCES = (*_CREDENTIALS, *jwt.FORGERIES)
 
 
-def pretend(world: World, what: str) -> Attempt:
+def pretend(world: World, what: str) -> RefusalAttempt:
     """Signs in with wrong credentials, or uses the scenario's shop with a sign-in that is not genuine."""
     return (sign_in_with if what in _CREDENTIALS else come_with)(shop_of(world), world.things.get(Store), what)
 
 
-def sign_in_with(system: JewelryShop, store: Store, what: str) -> Attempt:
+def sign_in_with(system: JewelryShop, store: Store, what: str) -> RefusalAttempt:
     """One attempt to sign in as the owner, with something wrong."""
     if "colleague" in what and store.shop.employee.password == store.shop.owner.password:
         raise Skipped("needs a salesperson with another password than the owner's (profile key own.shops)")
     changes = watch(system.truth, store.shop.tenant_id, _CULPRIT)
     answer = system.way.send("POST", SIGN_IN, _CREDENTIALS[what](store.shop))
-    return Attempt(f"Signing in with {what}", [Tried(f"sign-in with {what}", answer)], changes)
+    return RefusalAttempt(f"Signing in with {what}", [Tried(f"sign-in with {what}", answer)], changes)
 
 
-def come_with(system: JewelryShop, store: Store, what: str) -> Attempt:
+def come_with(system: JewelryShop, store: Store, what: str) -> RefusalAttempt:
     """Looks, sells and takes goods into stock with a forged sign-in.
 
     Raises Unknown when a sign-in that the suite has made by the same means is refused, too: then nothing is proved.
@@ -149,7 +149,7 @@ def come_with(system: JewelryShop, store: Store, what: str) -> Attempt:
         answers = _calls(system.way, store, Session(system.way, forge(access, key, now)).authorization)
         answers.append(system.way.send("POST", "/api/auth/refresh/", {"refresh": forge(refresh, key, now)}))
     tried = [Tried(f"{answer.method} {answer.path} with {what}", answer) for answer in answers]
-    return Attempt(f"Using the shop with {what}", tried, changes)
+    return RefusalAttempt(f"Using the shop with {what}", tried, changes)
 
 
 def _calls(way: Way, store: Store, headers: Mapping[str, str]) -> list[Answer]:

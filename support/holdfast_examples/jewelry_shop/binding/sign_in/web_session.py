@@ -15,7 +15,8 @@ from holdfast.kube import NotFound
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.traffic import begin
+from holdfast.scenario.incident import incident_of
+from holdfast.scenario.traffic_guard import begin
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis.view import CacheView
@@ -232,7 +233,7 @@ def visits(world: World) -> Visits:
     known = world.things.find(Visits)
     if known:  # the visitor has gone home
         return known
-    story, signed_in = world.incident, world.things.get(SignedIn)
+    story, signed_in = incident_of(world), world.things.get(SignedIn)
     traffic = world.traffic
     story.await_end()
     causes = cache_causes(shop_of(world))

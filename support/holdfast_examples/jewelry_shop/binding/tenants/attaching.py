@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from holdfast.clients.sql import Row
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
@@ -15,7 +15,7 @@ _CONCERNED = ("inventory_items", "stock_adjustments", "inventory_categories", "b
 _ITEM = "SELECT tenant_id, branch_id, category_id FROM inventory_items WHERE sku = %s"
 
 
-def attach(system: JewelryShop, intruder: Store, victim: Store, what: str, owner: Store) -> Attempt:
+def attach(system: JewelryShop, intruder: Store, victim: Store, what: str, owner: Store) -> RefusalAttempt:
     """The intruder takes a piece into stock with the victim's branch, category or both, in the name of `owner`."""
     parts = {"branch": victim.shop.branch_id, "category": victim.category()}
     foreign = parts if what == "both" else {what: parts[what]}
@@ -36,7 +36,7 @@ def attach(system: JewelryShop, intruder: Store, victim: Store, what: str, owner
         return [*attached(), *(f"{name}: {text}" for name, changed in watches for text in changed())]
 
     tried = Tried("a ring of another shop's branch or category", answer, "; ".join(attached()))
-    return Attempt("Attaching a ring to another shop", [tried], changes)
+    return RefusalAttempt("Attaching a ring to another shop", [tried], changes)
 
 
 def stored(row: Row, foreign: Mapping[str, str]) -> list[str]:

@@ -11,7 +11,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.answers import answered
 from holdfast.clients.sql import Row
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store, unique
@@ -143,7 +143,7 @@ def protect_every_table() -> ComplaintMatcher[RowSecurity]:
     return without_complaints("row security forced on every table, the application's role bound by it", complaints)
 
 
-def intrude(system: JewelryShop, intruder: Store, victim: Store, attempt: str) -> Attempt:
+def intrude(system: JewelryShop, intruder: Store, victim: Store, attempt: str) -> RefusalAttempt:
     """Tries to read, sell or adjust the first piece of another shop, whose number is known."""
     piece = victim.pieces[0].id
     before = stored_about(system, victim)
@@ -156,7 +156,7 @@ def intrude(system: JewelryShop, intruder: Store, victim: Store, attempt: str) -
     returned = f"rows of another shop were returned: the attempt to {attempt} was answered {answer.status}"
     tried = Tried(f"the attempt to {attempt}", answer, returned)
     what = f"The attempt to {attempt} a ring of another shop"
-    return Attempt(what, [tried], lambda: changed(before, stored_about(system, victim)))
+    return RefusalAttempt(what, [tried], lambda: changed(before, stored_about(system, victim)))
 
 
 def stored_about(system: JewelryShop, victim: Store) -> Mapping[str, Any]:

@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, Session, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE
@@ -63,11 +63,11 @@ def decide(word: str, world: World, company: str) -> None:
     expect(answer, answered(200), f'The platform administrator cannot {word} "{company}"')
 
 
-def try_everything(system: JewelryShop, store: Store) -> Attempt:
+def try_everything(system: JewelryShop, store: Store) -> RefusalAttempt:
     """Every call that the people of a suspended shop can make, at every instance and through the entrance."""
     company = store.shop.company_name
     told = _everywhere(system, store.owner, [_sale_of(store), *_calls(store, system.own)])
-    return Attempt(f"Working in {company}", [tried(company, one) for one in told])
+    return RefusalAttempt(f"Working in {company}", [tried(company, one) for one in told])
 
 
 def tried(company: str, one: PlacedAnswer) -> Tried:

@@ -14,7 +14,7 @@ from cryptography.x509.oid import NameOID
 
 from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Agreement
-from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
@@ -59,7 +59,7 @@ CREDENTIALS: Mapping[str, tuple[Callable[[PersysCloud], dict[str, str]], str]] =
 }
 
 
-def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> Attempt:
+def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> RefusalAttempt:
     """An order on this way, and the same through the gateway with a customer's certificate."""
     cloud = cloud_of(world)
     body = kinds.plain(cloud)
@@ -79,21 +79,21 @@ def _showing(cloud: PersysCloud, way: Way, credentials: str) -> Way:
     return Way(way.base, cloud.demanding(way.tls["name"]) | CREDENTIALS[credentials][0](cloud))
 
 
-def _at_the_gateway(world: World, credentials: str) -> Attempt:
+def _at_the_gateway(world: World, credentials: str) -> RefusalAttempt:
     cloud, refuser = cloud_of(world), Refuser(GATEWAY, [CREDENTIALS[credentials][1]])
     return _order(
         world, f"An order at the gateway with {credentials}", _showing(cloud, cloud.gateway, credentials), refuser
     )
 
 
-def _at_a_scheduler(world: World, credentials: str) -> Attempt:
+def _at_a_scheduler(world: World, credentials: str) -> RefusalAttempt:
     cloud, refuser = cloud_of(world), Refuser(SCHEDULER, [CREDENTIALS[credentials][1]])
     return _order(
         world, f"An order past the gateway with {credentials}", _showing(cloud, cloud.schedulers, credentials), refuser
     )
 
 
-def _at_the_open_ports(world: World, _credentials: str) -> Attempt:
+def _at_the_open_ports(world: World, _credentials: str) -> RefusalAttempt:
     return _order(world, "An order at the open port of a scheduler", cloud_of(world).plain(SCHEDULER), None)
 
 

@@ -18,7 +18,7 @@ from holdfast.clients.http import Answer, request_id
 from holdfast.report.redaction import REDACTOR, spellings
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import Attempt, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded
@@ -187,7 +187,7 @@ _FORMERLY = {
 }
 
 
-def come_back_wrongly(world: World, table: Any) -> Attempt:
+def come_back_wrongly(world: World, table: Any) -> RefusalAttempt:
     """Each mistake in a return from GitHub that is good without it; then a good one."""
     cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _RETURNS)
     requests = [_back(cloud, _RETURNS[name][0](world, _to_github(cloud)[0])) for name in names]
@@ -211,7 +211,7 @@ def _of_another_issuer(token: str, key: str, _now: datetime) -> str:
     return jwt.signed({**jwt.claims_of(token), "iss": "somebody-else"}, key)
 
 
-def ask_with(world: World, credentials: str) -> Attempt:
+def ask_with(world: World, credentials: str) -> RefusalAttempt:
     """For the repositories, with a token that is made of a genuine one; then with that one."""
     cloud = cloud_of(world)
     genuine, forge = sign_in(cloud).token, {**jwt.FORGERIES, OTHER_ISSUER: _of_another_issuer}[credentials]

@@ -16,7 +16,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.answers import answered
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.refusals import Attempt, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, mistakes_of
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
@@ -136,8 +136,8 @@ _FORMERLY = {
 }
 
 
-def _forge(what: str, part: str, make: Callable[[PersysCloud], Message]) -> Callable[[World, Any], Attempt]:
-    def send(world: World, table: Any) -> Attempt:
+def _forge(what: str, part: str, make: Callable[[PersysCloud], Message]) -> Callable[[World, Any], RefusalAttempt]:
+    def send(world: World, table: Any) -> RefusalAttempt:
         cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _FORGERIES)
         right, *wrong = (make(cloud) for _ in range(len(names) + 1))
         return attempt(
@@ -161,7 +161,7 @@ _IMPOSSIBLE: Mapping[str, Mapping[str, Any]] = {
 }
 
 
-def register_wrongly(world: World, table: Any) -> Attempt:
+def register_wrongly(world: World, table: Any) -> RefusalAttempt:
     """Each mistake in a registration that is rightly signed; then a good one."""
     cloud, names = cloud_of(world), mistakes_of(table, _IMPOSSIBLE)
     wrong = [_registration(cloud, **_IMPOSSIBLE[name]) for name in names]
@@ -169,14 +169,14 @@ def register_wrongly(world: World, table: Any) -> Attempt:
     return attempt(world, "A registration", requests, [one.about for one in wrong], beside=beside, titles=names)
 
 
-def unknown_heartbeat(world: World) -> Attempt:
+def unknown_heartbeat(world: World) -> RefusalAttempt:
     """Rightly signed, of a server that has never registered."""
     cloud = cloud_of(world)
     beside, message = [_heartbeat(cloud).signed()], _of_a_server(cloud, HEARTBEAT, STAND_IN + cloud.new_id(), {})
     return attempt(world, "The heartbeat of an unknown server", [message.signed()], [message.about], beside=beside)
 
 
-def repeat_command(world: World) -> Attempt:
+def repeat_command(world: World) -> RefusalAttempt:
     """The very same bytes, after the first have been obeyed."""
     cloud = cloud_of(world)
     message = _command(cloud)
@@ -188,7 +188,7 @@ def repeat_command(world: World) -> Attempt:
     return made
 
 
-def command_out_of_time(world: World, ahead: int) -> Attempt:
+def command_out_of_time(world: World, ahead: int) -> RefusalAttempt:
     """Signed just outside of the window, and beside it just inside; `ahead` is 1 for the future, -1 for the past."""
     cloud = cloud_of(world)
     late, right = _command(cloud), _command(cloud)
@@ -212,7 +212,7 @@ def command_out_of_time(world: World, ahead: int) -> Attempt:
     )
 
 
-def command_from_before(world: World) -> Attempt:
+def command_from_before(world: World) -> RefusalAttempt:
     """Signed a second before the agent of this server was started again, which has forgotten what it had got."""
     cloud = cloud_of(world)
     old, right = _command(cloud), _command(cloud)
@@ -285,12 +285,12 @@ def demand_valid(world: World) -> None:
     _VALID.soon(world, lambda: look(world).complaints())
 
 
-FORGED: Mapping[str, Callable[[World, Any], Attempt]] = {
+FORGED: Mapping[str, Callable[[World, Any], RefusalAttempt]] = {
     "a caller sends one command to an agent": _forge("A command", AGENT, _command),
     "a caller sends one registration to a scheduler": _forge("A registration", SCHEDULER, _registration),
     "a caller sends one heartbeat to a scheduler": _forge("A heartbeat", SCHEDULER, _heartbeat),
 }
-SENT: Mapping[str, Callable[[World], Attempt]] = {
+SENT: Mapping[str, Callable[[World], RefusalAttempt]] = {
     "a command that was obeyed before": repeat_command,
     "a command that was signed more than 10 seconds ago": lambda world: command_out_of_time(world, -1),
     "a command that was signed more than 10 seconds ahead": lambda world: command_out_of_time(world, 1),

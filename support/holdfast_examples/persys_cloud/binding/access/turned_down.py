@@ -11,7 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, PersysCloud, cloud_of
@@ -70,7 +70,7 @@ def attempt(
     titles: Sequence[str] = (),
     in_turn: bool = False,
     also_changed: Callable[[Sequence[Answer]], Sequence[str]] = lambda _: (),
-) -> Attempt:
+) -> RefusalAttempt:
     """Sends what must be refused, then what must not. `names`: the workloads and servers that the former are about."""
     cloud = cloud_of(world)
     stored = _stored(cloud, names)
@@ -90,7 +90,7 @@ def attempt(
         ]
 
     told = [f"{what} with {title}" for title in titles] or [what] * len(answers)
-    made = Attempt(what, [Tried(*pair) for pair in zip(told, answers, strict=True)], changes, _SETTLES_S)
+    made = RefusalAttempt(what, [Tried(*pair) for pair in zip(told, answers, strict=True)], changes, _SETTLES_S)
     world.things.put(made)
     return made
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import Attempt, Tried
+from holdfast.scenario.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
@@ -66,7 +66,7 @@ def order_taken_port(world: World) -> None:
     ordering.place(world, [kinds.web_server(cloud, port)])
 
 
-def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collection[str]]) -> Attempt:
+def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collection[str]]) -> RefusalAttempt:
     cloud = cloud_of(world)
     body = kinds.plain(cloud, labels=labels)
     made = attempt(world, "An order that no server can take", [cloud.gateway.to("POST", ORDER, body)], [body["id"]])
@@ -74,12 +74,12 @@ def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collec
     return made
 
 
-def order_unknown_label(world: World) -> Attempt:
+def order_unknown_label(world: World) -> RefusalAttempt:
     """For a label that no server has."""
     return _refused(world, {"region": "nowhere"}, dict.fromkeys(_active(cloud_of(world)), ("label_mismatch",)))
 
 
-def order_for_this_server(world: World) -> Attempt:
+def order_for_this_server(world: World) -> RefusalAttempt:
     """For the label of a server that is away."""
     cloud = cloud_of(world)
     lacks = dict.fromkeys(_active(cloud), ("label_mismatch",)) | {cloud.server: ("inactive",)}
@@ -122,7 +122,7 @@ class Rush:
     got: Mapping[str, int]
 
 
-def order_large_ones(world: World) -> Attempt:
+def order_large_ones(world: World) -> RefusalAttempt:
     """All at the same moment, in turn at each scheduler. Raises Unknown where the servers have not the same room."""
     demand_open(world.installation.profile, "reserved_capacity")
     cloud = cloud_of(world)
@@ -145,7 +145,7 @@ def order_large_ones(world: World) -> Attempt:
     refused = [one.answers[0] for one in orders if one not in cloud.meant]
     world.things.put(Rush({name: sum(one.server == name for one in cloud.meant) for name in servers}))
     world.things.put(Lacking(refused, dict.fromkeys(servers, ("cpu_insufficient", "memory_insufficient"))))
-    return Attempt("An order for which there is no room", [Tried("A large order", one) for one in refused])
+    return RefusalAttempt("An order for which there is no room", [Tried("A large order", one) for one in refused])
 
 
 def demand_as_many_as_fit(world: World) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer
 from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.scenario.refusals import Attempt, mistakes_of
+from holdfast.scenario.refusals import RefusalAttempt, mistakes_of
 from holdfast.scenario.traffic import answers_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt as Asked
@@ -62,7 +62,7 @@ class Mistaken:
     fields: Sequence[str]
 
 
-def send_mistakes(world: World, table: Any) -> Attempt:
+def send_mistakes(world: World, table: Any) -> RefusalAttempt:
     """Each in an order that is good without it; then that order itself.
 
     They are sent in turn: sent together, each answer's time would include the TLS handshakes of all the others.

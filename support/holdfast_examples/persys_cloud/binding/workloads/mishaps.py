@@ -12,7 +12,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ProbeRun
 from holdfast.report.attach import attach_table
-from holdfast.report.outages import Outage
+from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, newest_row
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, count_from_the_end
@@ -90,7 +90,7 @@ def demand_port_back(world: World, limit: float) -> None:
     if not failed:
         raise Unknown("the port has answered all the time: nobody has seen the loss")
     back = min(one.start for one in attempts if one.ok and one.start >= back)
-    Outage("pages of a workload", failed[-1] - failed[0], back - lost, float(limit), len(attempts)).attach()
+    PublishedOutage("pages of a workload", failed[-1] - failed[0], back - lost, float(limit), len(attempts)).attach()
     check.now([] if back - lost <= limit else [f"it answered again after {back - lost:.1f} s"])
 
 

@@ -12,7 +12,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import Attempt
+from holdfast.scenario.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
@@ -163,13 +163,13 @@ def demand_started_once(world: World) -> None:
     _ONCE.now(look_at_repeated(world).complaints())
 
 
-def _other_content(world: World) -> Attempt:
+def _other_content(world: World) -> RefusalAttempt:
     cloud = cloud_of(world)
     other = cloud.it.body | {"envVars": {"OTHER": "content"}}
     return attempt(world, "Another order with the same id", [cloud.gateway.to("POST", ORDER, other)], [cloud.it.id])
 
 
-def _unknown_workload(world: World) -> Attempt:
+def _unknown_workload(world: World) -> RefusalAttempt:
     """Also one that has been removed."""
     cloud = cloud_of(world)
     names = [cloud.new_id(), *(one.id for one in cloud.orders if one.goal == GONE)]

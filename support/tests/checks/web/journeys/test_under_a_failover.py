@@ -11,9 +11,9 @@ import pytest
 
 from holdfast.base.waiting import Broken
 from holdfast.report.caveats import read_caveats
-from holdfast.report.outages import Outage, read_failures
+from holdfast.report.outages import PublishedOutage, read_failures
 from holdfast.report.summary import summary
-from holdfast.report.verdict import Verdict
+from holdfast.report.verdict import RunVerdict
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.gaps import gaps
@@ -62,12 +62,12 @@ def test_a_result_of_an_earlier_release_has_the_whole_wait_beside_the_time_after
         (tmp_path / f"{name}.json").write_text(json.dumps(body))
         return [{"name": name, "source": f"{name}.json", "type": "application/json"}]
 
-    since = asdict(Outage("journeys", 0.0, 9.0, LIMIT_S, 300, after="the cache was back"))
+    since = asdict(PublishedOutage("journeys", 0.0, 9.0, LIMIT_S, 300, after="the cache was back"))
     steps = [
         {"name": "When it crashes", "status": "passed"},
         {"name": "Then all is well", "status": "passed", "attachments": attached("How long customers waited", since)},
     ]
-    whole = attached("When customers were not served", [asdict(Outage("journeys", 8.0, 12.0, None, 300))])
+    whole = attached("When customers were not served", [asdict(PublishedOutage("journeys", 8.0, 12.0, None, 300))])
     told = {
         "name": "x",
         "status": "passed",
@@ -93,5 +93,5 @@ def test_a_caveat_of_a_green_check_is_in_the_summary(tmp_path: Path) -> None:
     step = {"name": "Then all is there", "attachments": [{"name": "Caveat", "source": "a.json"}] * 2}
     told = {"name": "x", "status": "passed", "historyId": "x", "start": 1, "stop": 2, "steps": [step]}
     (tmp_path / "x-result.json").write_text(json.dumps(told))
-    conclusion_text = summary(Verdict([]), [], [], read_caveats(tmp_path))
+    conclusion_text = summary(RunVerdict([]), [], [], read_caveats(tmp_path))
     assert conclusion_text.count("- Mind: Doubles were not seen.") == 1

@@ -2,4 +2,4 @@
 
 from holdfast.kube import kinds
 
-kinds.register(kinds.Kind("postgresql.cnpg.io/v1", "Cluster", "clusters"))
+kinds.register(kinds.ResourceKind("postgresql.cnpg.io/v1", "Cluster", "clusters"))

@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, Workload
+from holdfast.discovery.workload import DeclaredWorkload, Found
 from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
@@ -54,7 +54,7 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
     ours = {"cnpg.io/cluster": name, "cnpg.io/podRole": "instance"}
     template: dict[str, Any] = {"metadata": {"labels": ours}}
     shape = {"replicas": spec.get("instances", 1), "selector": {"matchLabels": ours}, "template": template}
-    one = Workload(around, "Cluster", {**body, "spec": shape})
+    one = DeclaredWorkload(around, "Cluster", {**body, "spec": shape})
     risks, server = list[str](), Json()
     template["spec"] = {"containers": [{"name": "postgres"}]}
     if one.pods:

@@ -5,19 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, control_plane
+from holdfast.scenario.installation import Clients
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
+from holdfast.stores.store import Store
 from holdfast.verdicts.recovery_budget import RecoveryBudget
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Clients
-    from holdfast.stores.postgres.cluster import Postgres
 
 # What it does when nothing is set, in seconds.
 _LEASE_S, _RETRY_S = 15, 2
@@ -94,7 +92,7 @@ class CloudNativePG:
 
     repoints_replicas = False
 
-    def __init__(self, database: Postgres) -> None:
+    def __init__(self, database: Store) -> None:
         self._database, self._system = database, database.system
 
     def leader(self, address: Json) -> str:

@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import Found, Workload, merged
+from holdfast.discovery.workload import DeclaredWorkload, Found, merged
 from holdfast.faults.scripts import Processes
 from holdfast.findings import rules
 from holdfast.kube import Json
@@ -42,7 +42,7 @@ _LISTENS = re.compile(r"PATRONI_RESTAPI_LISTEN=\S*:(\d+)|restapi:\s*\{?[^}]{0,20
 _SCOPE = re.compile(r"^(?:PATRONI_)?SCOPE=([\w.-]+)$|^\s*scope: *[\"']?([\w.-]+)", re.MULTILINE)
 
 
-def _under_patroni(one: Workload, server: Json, scope: str, record: Json | None) -> Found:
+def _under_patroni(one: DeclaredWorkload, server: Json, scope: str, record: Json | None) -> Found:
     """`record`: None where its DCS is not Kubernetes."""
     usual, role = PatroniSection.model_fields, _role(one)
     port = _port(one, server)
@@ -63,7 +63,7 @@ def _under_patroni(one: Workload, server: Json, scope: str, record: Json | None)
     return replace(found, name=scope) if one.others else found
 
 
-def _port(one: Workload, server: Json) -> int:
+def _port(one: DeclaredWorkload, server: Json) -> int:
     """Of its API: by its settings, or else by the probe that asks it."""
     if said := _LISTENS.search(one.text(server)):
         return int(said[1] or said[2])
@@ -72,7 +72,7 @@ def _port(one: Workload, server: Json) -> int:
     return one.target({"port": 8008, "targetPort": ports[0]}) if ports else 8008
 
 
-def _record(one: Workload) -> Json | None:
+def _record(one: DeclaredWorkload) -> Json | None:
     """Where Patroni keeps its settings: an object whose label for the scope the members have, too."""
     for body in (*one.around.all("endpoints"), *one.around.all("configmaps")):
         metadata = body["metadata"]
@@ -104,7 +104,7 @@ def _risks_of(size: int, settings: Mapping[str, Any]) -> Iterator[str]:
         yield from (rules.SLOW_FAILOVER.found(cause, "PG-103, PG-108") for cause in slow)
 
 
-def _role(one: Workload) -> dict[str, str]:
+def _role(one: DeclaredWorkload) -> dict[str, str]:
     """The role label and its value on the primary, from a pod's labels or a Service's selector."""
     known = [pod["metadata"].get("labels") or {} for pod in one.pods]
     known += [service["spec"]["selector"] for service in one.services]
@@ -115,9 +115,9 @@ def _role(one: Workload) -> dict[str, str]:
     return {}
 
 
-def _discover(_: Namespace, servers: Mapping[Workload, Json]) -> Iterator[Found]:
+def _discover(_: Namespace, servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
     """All workloads of one scope are one database."""
-    members: dict[str, list[Workload]] = {}
+    members: dict[str, list[DeclaredWorkload]] = {}
     for one, server in servers.items():
         if record := _record(one):
             members.setdefault(record["metadata"]["name"].removesuffix("-config"), []).append(one)

@@ -6,21 +6,19 @@ import contextlib
 import json
 import re
 from collections.abc import Collection, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from holdfast.base.hosts import with_port
 from holdfast.clients.http import Answer
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, NotFound
+from holdfast.scenario.installation import Clients
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.access import Access, access_denied
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
-
-if TYPE_CHECKING:
-    from holdfast.scenario.installation import Clients
-    from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.store import Store
 
 _ASK_S = 3.0  # seconds; one that is well answers in milliseconds
 _LEADING = ("leader", "master", "primary", "standby_leader")
@@ -37,7 +35,7 @@ class Patroni:
 
     repoints_replicas = True
 
-    def __init__(self, database: Postgres, entry: PatroniSection) -> None:
+    def __init__(self, database: Store, entry: PatroniSection) -> None:
         self._database, self._entry, self._system = database, entry, database.system
         self._access = Access(database, entry.port, "patroni.port", _CERTIFICATE, [database.entry.port])
         self._scheme = ""  # of its API, once that has answered

@@ -1,0 +1,52 @@
+"""The record of one load peak: its loads, the samples of the replicas, and when it began and ended."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from holdfast.checks.autoscaler.samples import (
+    Sampler,
+    ScalingSample,
+    longest_pause,
+)
+from holdfast.checks.autoscaler.scaling import ScalingSettings
+from holdfast.faults.base import Injection
+from holdfast.observer.load import LoadResult, LoadRun
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import Traffic
+
+
+@dataclass(slots=True)
+class LoadPeak:
+    """What is known of one load peak. Times are seconds on the suite's clock."""
+
+    system: Installation
+    traffic: Traffic
+    settings: ScalingSettings
+    request: float  # CPU request of one pod, in cores
+    sampler: Sampler
+    before: frozenset[str]  # pods at the beginning
+    loads: list[LoadRun] = field(default_factory=list)  # steps of the load peak; all of them end with it
+    began: float = 0.0  # when the first load was asked for
+    ended: float = 0.0  # when it was seen to have ended
+    result: LoadResult | None = None
+    injection: Injection | None = None
+    reached: float | None = field(default=None)  # when it was back at minReplicas
+
+    @property
+    def samples(self) -> list[ScalingSample]:
+        return self.sampler.samples
+
+    @property
+    def pause(self) -> float:
+        """The longest gap between samples in seconds, not counting the wait for the load to start."""
+        return longest_pause([one for one in self.samples if one.at >= self.began])
+
+    @property
+    def during(self) -> list[ScalingSample]:
+        """The samples taken during the load peak."""
+        return [one for one in self.samples if self.began <= one.at <= self.ended]
+
+    @property
+    def peak(self) -> int:
+        return max((one.desired for one in self.samples), default=0)

@@ -1,0 +1,22 @@
+"""The kinds of stores, as far as `holdfast discover` asks them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import Protocol, cast
+
+from holdfast.base.plugins import Plugins
+from holdfast.discovery.namespace import Namespace
+from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.profiles import stores
+
+
+class DiscoveringKind(stores.SectionKind, Protocol):
+    """`holdfast.stores.store.Kind` explains the fields."""
+
+    promises: str
+    runs: Callable[[DeclaredWorkload], object]
+    discover: Callable[[Namespace, Sequence[DeclaredWorkload]], Iterable[Found]]
+
+
+KINDS = cast(Plugins[DiscoveringKind], stores.KINDS)

@@ -1,0 +1,46 @@
+"""What an installation knows of its stores. `holdfast.stores` has the classes, and all the rest."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Protocol, cast
+
+from holdfast.base.waiting import Unknown
+from holdfast.clients.sql import SqlClient
+from holdfast.profiles import Profile
+from holdfast.profiles.section import Section
+from holdfast.profiles.stores import KINDS, StoreSection
+from holdfast.scenario.workloads import Pod, Workload
+
+
+class StoreWorkload(Workload):
+    """The workload of a store, as `installation.database` and `installation.cache` give it to a step."""
+
+    entry: StoreSection
+
+    def leading_pod(self) -> Pod:
+        """The primary. Raises Unknown when there is none."""
+        raise Unknown(f"the {self.name} has no primary")
+
+    @property
+    def sql(self) -> SqlClient:
+        """Reads any member."""
+        raise Unknown(f"the {self.name} speaks no SQL")
+
+    @property
+    def own_sql(self) -> SqlClient:
+        """Writes to the suite's own table, and to nothing else."""
+        return self.sql
+
+
+class _KindClasses(Protocol):
+    store: type[Workload]
+    companions: Mapping[type[Section], type[Workload]]
+
+
+def component_of(profile: Profile, name: str) -> type[Workload]:
+    """The class that knows an entry of the profile."""
+    if not (key := profile.kind_of(name)):
+        return Workload
+    kind = cast(_KindClasses, KINDS[key])
+    return kind.store if name in profile.section(key) else kind.companions[type(profile.entry(name))]
