@@ -33,6 +33,7 @@ _LAYERS = (
 )
 _LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.split()}
 _TEMPLATE = "holdfast/init/template/"  # a team's files, which use the public API
+_AGENT = "holdfast/observer/agent"  # runs in a pod without the library, so it lies below all layers
 _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
@@ -43,6 +44,7 @@ _MAY_NAME_STORES = {
     "holdfast/observer/agent/queries.py": "answers them; RESP is a wire protocol, as HTTP and gRPC are",
     "holdfast/observer/agent/resp.py": "the RESP client",
 }
+_IMPURE = {"asyncio", "httpx", "io", "os", "pathlib", "random", "socket", "subprocess", "sys", "threading", "time"}
 _FILE = 400  # lines
 
 
@@ -116,10 +118,23 @@ def upward_imports(files: Files) -> Iterator[str]:
         here, (package, there, *_) = path.with_suffix("").parts[1], (*imported.parts, "__init__")
         if package == "holdfast":
             there = there if there in _LAYER else "__init__"  # a name of the public API
-            wrong = there != here and _LAYER[there] >= _LAYER.get(here, 0)
+            wrong = there != here and _LAYER[there] >= _LAYER.get(here, 0) and not imported.is_relative_to(_AGENT)
         else:
             wrong = package.startswith("holdfast_") or package in ("steps", "support")
         if wrong and not path.is_relative_to(_TEMPLATE):
+            yield f"{path} imports {imported}"
+
+
+def library_in_the_agent(files: Files) -> Iterator[str]:
+    for path, imported in _edges(files, _AGENT + "/"):
+        if imported.parts[0] == "holdfast" and not imported.is_relative_to(_AGENT):
+            yield f"{path} imports {imported}"
+
+
+def impure_verdicts(files: Files) -> Iterator[str]:
+    """They read no clock, file or socket, and draw no random number."""
+    for path, imported in _edges(files, "holdfast/verdicts/"):
+        if imported.parts[0] in _IMPURE:
             yield f"{path} imports {imported}"
 
 
@@ -193,6 +208,8 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (upward_imports, "holdfast/runner/new.py", "import holdfast_examples"),
     (upward_imports, "holdfast/runner/new.py", "from holdfast_lab import delivery"),
     (upward_imports, "holdfast/scenario/new.py", "if TYPE_CHECKING:\n    from holdfast.stores.store import Store"),
+    (library_in_the_agent, "holdfast/observer/agent/new.py", "from holdfast.base import errors"),
+    (impure_verdicts, "holdfast/verdicts/new.py", "import time"),
     (cycles, "holdfast/stores/redis/new.py", "if TYPE_CHECKING:\n    from . import kind"),
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast_examples.hello_dd import binding"),
     (foreign_examples, "holdfast_examples/common/binding/new.py", "from holdfast_examples import svetu"),
