@@ -46,10 +46,14 @@ class Plugins(Mapping[str, T]):
             sentence = f'The plugin "{name}" ({self._group}: {point.value}) cannot be loaded: {error}.'
             raise Refusal(sentence, "Reinstall or uninstall the package that provides it.", ExitCode.USAGE) from error
 
+    def package_of(self, name: str) -> str:
+        """The package that holds a plugin's module; empty for a top-level module."""
+        return self._points[name].module.rpartition(".")[0]
+
     def beside(self, file: str) -> dict[str, Path]:
         """Module name -> path of each plugin's file of this name, found without loading the plugin."""
         found = {}
-        for package in (point.module.rpartition(".")[0] for point in self._points.values()):
+        for package in map(self.package_of, self):
             spec = find_spec(package) if package else None
             if spec and spec.origin and (path := Path(spec.origin).with_name(file)).exists():
                 found[f"{package}.{path.stem}"] = path

@@ -27,6 +27,7 @@ from holdfast.observer.plan import ProbePlan
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
+from holdfast.profiles.stores import KINDS
 
 __all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "SqlAnswer"]
 
@@ -203,6 +204,15 @@ class Observer:
     def ask(self, question: dict[str, Any], within: float) -> dict[str, Any]:
         """Runs one raw agent query."""
         return self._ask(question, within, None)
+
+    def ask_store(
+        self, kind: str, query: str, arguments: Mapping[str, Any], *, within: float = 5.0, node: str | None = None
+    ) -> dict[str, Any]:
+        """Runs `QUERIES[query]` of the `queries.py` of a kind of store, which is named by its key in a profile.
+
+        The answer is what that function returns, with `seconds` and `error` (empty if none). Raises ObserverError.
+        """
+        return self._ask({**arguments, "kind": f"{KINDS.package_of(kind)}.queries:{query}"}, within, node)
 
     def start(self, plan: ProbePlan, node: str | None = None) -> ProbeRun:
         """Begins a run on the agent of a node (None: one that no fault hits, if there is such). ObserverError."""

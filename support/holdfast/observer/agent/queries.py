@@ -1,40 +1,58 @@
-"""One-off queries with a timeout: HTTP, a customer's actions, gRPC, SQL, Redis, TCP, UDP, TLS and DNS."""
+"""One-off queries with a timeout: HTTP, a customer's actions, gRPC, TCP, UDP, TLS, DNS, and those of the stores."""
 
 from __future__ import annotations
 
 import asyncio
 import base64
+import inspect
 import json
 import socket
 import time
 from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 from typing import Any
 
-import psycopg
-
-from . import certificates, decoy, grpc, journeys
+from . import certificates, decoy, grpc, journeys, store_modules
 from .resp import Login, Redis, Refused
 from .runs import now
-from .sql import Account, Connection, Late
 from .web import Reply, exchange
 
 Answer = dict[str, Any]
-_CONNECT_SHARE = 0.5  # of a SQL query's timeout that connecting may use
+Query = Callable[[Mapping[str, Any], float], Awaitable[Answer]]
+# Short names of stores' queries, which the agents of earlier releases understand too.
+_SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql"}
 _LATEST_S = 20.0  # seconds for which a question can be put off
 _LONGEST_DATAGRAM = 65535  # bytes
 
 
 async def ask(question: Mapping[str, Any]) -> Answer:
     """Runs one query; the result has `seconds` and `error`. Raises KeyError if a field is missing."""
-    kind = _KINDS.get(str(question.get("kind")))
-    if kind is None:
-        raise ValueError(f"cannot ask {question.get('kind')!r}; only {', '.join(_KINDS)}")
+    name = str(question.get("kind"))
+    kind = _KINDS.get(name) or _of_store(_SHORT_NAMES.get(name, name))
     within = float(question.get("within", 5.0))  # seconds
     if "at" in question:  # a moment of the wall clock before which it is not asked
         await asyncio.sleep(min(_LATEST_S, float(question["at"]) - time.time()))
     begin = now()
     answer = await kind(question, within)
     return {"error": "", **answer, "seconds": round(now() - begin, 6)}
+
+
+def _of_store(name: str) -> Query:
+    """The function that `<module>:<key>` names in the QUERIES of a store's `queries.py`. Raises ValueError."""
+    module, _, key = name.partition(":")
+    queries = store_modules.exported(module, "QUERIES") or {}
+    if key not in queries:
+        raise ValueError(f"cannot ask {name!r}; only {', '.join(queries or [*_KINDS, *_SHORT_NAMES])}")
+    query: Query = queries[key]
+    return query if inspect.iscoroutinefunction(query) else partial(_in_thread, queries[key])
+
+
+async def _in_thread(query: Callable[..., Answer], question: Mapping[str, Any], within: float) -> Answer:
+    """Keeps a blocking client off the event loop, which starts the probes' attempts on schedule."""
+    try:
+        return await asyncio.wait_for(asyncio.to_thread(query, question, within), within)
+    except TimeoutError:
+        return {"error": "time is over"}
 
 
 async def _http(question: Mapping[str, Any], within: float) -> Answer:
@@ -80,21 +98,6 @@ async def _several(question: Mapping[str, Any], within: float) -> Answer:
             return await ask({**each, "within": within})
 
     return {"answers": await asyncio.gather(*map(one, question["questions"]))}
-
-
-async def _sql(question: Mapping[str, Any], within: float) -> Answer:
-    account, end = Account.of(question), now() + within
-    try:
-        connection = await Connection.open(account, within * _CONNECT_SHARE, within)
-    except (psycopg.Error, OSError) as error:
-        return {"error": f"not connected: {' '.join(str(error).split()) or 'time is over'}", "sqlstate": _state(error)}
-    try:
-        columns, rows = await connection.ask(str(question["statement"]), question.get("params", []), end - now())
-    except (psycopg.Error, Late) as error:
-        return {"error": str(error).strip(), "sqlstate": _state(error)}
-    finally:
-        connection.close()
-    return {"columns": columns, "rows": rows}
 
 
 async def _redis(question: Mapping[str, Any], within: float) -> Answer:
@@ -156,18 +159,13 @@ async def _dns(question: Mapping[str, Any], within: float) -> Answer:
     return {"addresses": sorted({str(entry[4][0]) for entry in found})}
 
 
-def _state(error: Exception) -> str:
-    return (error.sqlstate or "") if isinstance(error, psycopg.Error) else ""
-
-
-_KINDS: dict[str, Callable[[Mapping[str, Any], float], Awaitable[Answer]]] = {
+_KINDS: dict[str, Query] = {
     "http": _http,
     "actions": journeys.once,
     "actions_for_each": journeys.for_each,
     "grpc": _grpc,
     "certificates": certificates.shown,
     "several": _several,
-    "sql": _sql,
     "redis": _redis,
     "tcp": _tcp,
     "udp": _udp,
