@@ -17,7 +17,7 @@ from holdfast.profiles import format1
 from holdfast.profiles.files import file_of, known_profiles, profile_names, read
 from holdfast.profiles.mistakes import MOST_TOLD, tell
 from holdfast.profiles.model import Profile
-from holdfast.profiles.names import GENERAL, mistakes_in_names, unknown
+from holdfast.profiles.names import GENERAL, mistakes_in_names, nouns_in, unknown
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.promised import idle_limits, misfitting_limits
 from holdfast.profiles.variables import substituted
@@ -63,7 +63,8 @@ def load_profile(name: str) -> Profile:
 
 def _mistakes_in_promises(body: Any) -> Iterable[str]:
     """Folders of features and ids of promises that do not exist."""
-    folders = [*GENERAL, *own_sections(), *sorted({one.system for one in promises().values()} - {"suite"})]
+    catalogued = sorted({one.system for one in promises().values()} - {"suite"})
+    folders = [*GENERAL, *nouns_in(body), *own_sections(), *catalogued]
     known = {"promises": folders, "limits": list(promises()), "expected": list(promises())}
     return (told for key, there in known.items() for told in unknown(body, (key,), there))
 

@@ -16,18 +16,27 @@ from holdfast.profiles.own import why_shut
 from holdfast.profiles.section import Plugged
 from holdfast.profiles.section import Section as Section  # systems with a section of their own build on it
 from holdfast.profiles.stop import StopCondition, each_named
-from holdfast.profiles.stores import CACHE, DATABASE, KINDS, StoreSection
+from holdfast.profiles.stores import KINDS, StoreSection, is_noun, nouns_of
 from holdfast.profiles.values import Name, Namespace, SecretKey
 from holdfast.profiles.website import Web as Web
 from holdfast.profiles.workload import Autoscaler as Autoscaler
 from holdfast.profiles.workload import Volume as Volume
 from holdfast.profiles.workload import WorkloadSection as WorkloadSection
 
+# What follows @needs.<noun>. -> the store that it asks for.
+STORE_NEEDS = {
+    "failover": "that fails over by itself",
+    "switchover": "whose primary can be asked to hand over",
+    "leader": "with a leader, or with one for each partition",
+    "no_leader": "in which every member takes writes",
+}
 _ABSENT = {
     "failover": "the profile names nothing that fails it over",
     "no_failover": "it is for a store without failover",
     "copies": "it has no replica",
     "replication": "it has no replica",
+    "leader": "it has no leader: every member takes writes",
+    "no_leader": "it is for a store without a leader",
     "write": "the profile names no write, and no journey with one",
     "uses": "the profile names no store that the website uses",
     "switchover": "holdfast cannot ask it for a switchover",
@@ -170,8 +179,17 @@ class Profile(_Stores):
 
     @property
     def stores(self) -> Mapping[str, StoreSection]:
-        """Every database and cache by its name, of whatever kind."""
+        """Every store by its name, of whatever kind."""
         return {name: entry for key in KINDS for name, entry in getattr(self, key).items()}
+
+    @property
+    def nouns(self) -> list[str]:
+        """What features may call a store here: "database", "cache", and the nouns of its own stores."""
+        return nouns_of(key for key in KINDS if getattr(self, key))
+
+    def promises_of_each(self, folder: str) -> bool:
+        """Whether the features in this folder run once for each entry of `section(folder)`."""
+        return folder in (*KINDS, "web", *self.nouns)
 
     @property
     def entries(self) -> Mapping[str, WorkloadSection]:
@@ -187,7 +205,7 @@ class Profile(_Stores):
 
     def section(self, word: str) -> Mapping[str, Any]:
         """The entries under a key, or all stores that features call by this noun."""
-        if word in (DATABASE, CACHE):
+        if word not in type(self).model_fields or word in self.nouns:
             return {name: entry for name, entry in self.stores.items() if entry.noun == word}
         found: Mapping[str, Any] = getattr(self, word)
         return found
@@ -223,7 +241,9 @@ class Profile(_Stores):
         if reason := str(getattr(self.lacks, need, "")):
             return f"not possible here: {reason}"
         section, _, part = need.partition(".")
-        if section not in ("workloads", *KINDS, DATABASE, "web", "fault_proxy", "traces", "own"):
+        if section not in ("workloads", *KINDS, "web", "fault_proxy", "traces", "own") and not (
+            section in self.nouns or (part in STORE_NEEDS and is_noun(section))
+        ):
             return ""
         found: Any = self.section(section)
         if section == "own":

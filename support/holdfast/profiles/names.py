@@ -10,9 +10,10 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 from typing import Any
 
-from holdfast.profiles.stores import DATABASE, KINDS
+from holdfast.base.paths import feature_dirs
+from holdfast.profiles.stores import CACHE, DATABASE, KINDS
 
-# Folders of features that are promised of each entry of a section, or of each store that features call so.
+# Folders of features that are promised of each entry of a section. See also `Profile.promises_of_each`.
 GENERAL = (*KINDS, DATABASE, "web")
 
 _MOST_COMPARED = 1000  # names among which a similar one is looked for: each takes some microseconds per mistake
@@ -39,6 +40,27 @@ def mistakes_in_names(body: Any) -> Iterator[str]:
             yield "promises names database, but the profile has none."
         elif kind in (*KINDS, "web") and not body.get(kind):
             yield f"promises names {kind}, but the profile has no section {kind}."
+    yield from _promised_without_features(body)
+
+
+def nouns_in(body: Any) -> list[str]:
+    """The nouns of the stores that a profile's file has."""
+    return [KINDS[key].section.noun for key in KINDS if words_at(body, key)]
+
+
+def _promised_without_features(body: Any) -> Iterator[str]:
+    """A store that is promised and that no scenario would judge must not leave a run green."""
+    promised = words_at(body, "promises")
+    for key in (key for key in KINDS if words_at(body, key)):
+        noun = KINDS[key].section.noun
+        folders = [folder for folder in promised if folder in (key, noun)]
+        if not folders or (noun in (DATABASE, CACHE) and noun not in folders):
+            continue
+        if not any(any((home / folder).rglob("*.feature")) for home in feature_dirs() for folder in folders):
+            yield (
+                f"promises names {folders[0]}, but there is no feature for a {noun}, so nothing would judge it. "
+                f"Write one in features/{folders[0]}/; `holdfast steps {noun}` lists its sentences."
+            )
 
 
 def unknown(body: Any, place: tuple[str, ...], known: Collection[str], *, listed: bool = False) -> Iterator[str]:

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import ClassVar, Literal, Protocol
 
 from holdfast.base.plugins import Plugins
 from holdfast.profiles.workload import WorkloadSection
 
-Noun = Literal["database", "cache"]  # what features call a store, whatever its technology
-DATABASE: Noun = "database"
-CACHE: Noun = "cache"
+Noun = str  # what features call a store, whatever its technology: one word, such as "queue"
+DATABASE, CACHE = "database", "cache"
 Rules = Mapping[str, Mapping[str, list[str]]]  # use -> verbs -> kinds, as in runner/rbac.yaml
 
 
@@ -38,10 +37,15 @@ class Server(WorkloadSection):
 
 
 class StoreSection(Server):
-    """One database or cache."""
+    """One store, such as a database, a cache or a queue."""
 
     noun: ClassVar[Noun] = DATABASE
+    has_leader: ClassVar[bool] = True  # false where every member takes writes; true also for a leader per partition
     companion_keys: ClassVar[Mapping[str, str]] = {}  # key of a nested Server -> what follows the store's name for it
+
+    @property
+    def has_no_leader(self) -> bool:
+        return not self.has_leader
 
     @property
     def no_failover(self) -> bool:
@@ -59,7 +63,7 @@ class StoreSection(Server):
 
     @property
     def failover(self) -> object:
-        """What replaces a lost primary; false when nothing does."""
+        """What replaces a lost primary, or whether a leaderless store outlives a member; false when nothing does."""
         return self.least > 1
 
     @property
@@ -85,3 +89,18 @@ class SectionKind(Protocol):
 
 
 KINDS: Plugins[SectionKind] = Plugins("holdfast.stores", "holdfast.stores.*.kind:KIND")
+
+
+def nouns_of(kinds: Iterable[str]) -> list[Noun]:
+    """The nouns that features may use where these kinds of stores are in play. It imports these kinds."""
+    return list(dict.fromkeys([DATABASE, CACHE, *(KINDS[key].section.noun for key in kinds)]))
+
+
+def is_noun(word: str) -> bool:
+    """Whether features call some installed kind of store so. It may import every kind."""
+    return word in (DATABASE, CACHE) or word in nouns_of(KINDS)
+
+
+def member_of(noun: Noun) -> str:
+    """What features call one member of such a store."""
+    return noun if noun == DATABASE else f"{noun} server"

@@ -81,7 +81,7 @@ def subjects_of(file: str, profiles: Mapping[str, Profile], tags: Collection[str
         return [Subject()]
     titles = _titles(profiles)
     promising = {name: profile for name, profile in profiles.items() if runs_for(file, profile)}
-    if folder not in GENERAL:
+    if folder not in GENERAL and not _is_noun_of(profiles.values(), folder):
         promising = {name: one for name, one in promising.items() if folder in one.promises} or promising
         found = [Subject(name, title=titles[name], named=len(promising) > 1) for name in promising]
     else:
@@ -94,6 +94,11 @@ def subjects_of(file: str, profiles: Mapping[str, Profile], tags: Collection[str
         found = [one for subject in found for one in _with_each_store(subject, profiles)]
     who = "names an entry for it" if promising else "promises it"
     return found or [Subject(missing=f"{folder} is not delivered: no profile of this run {who}")]
+
+
+def _is_noun_of(profiles: Iterable[Profile], folder: str) -> bool:
+    """Whether the folder is promised of each store that features call so, as features/queue is of each queue."""
+    return any(folder in profile.promises and profile.promises_of_each(folder) for profile in profiles)
 
 
 def _titles(profiles: Mapping[str, Profile]) -> dict[str, str]:

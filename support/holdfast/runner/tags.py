@@ -27,8 +27,9 @@ from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.releases import table
 from holdfast.profiles.differences import Lacks
-from holdfast.profiles.model import Profile
+from holdfast.profiles.model import STORE_NEEDS, Profile
 from holdfast.profiles.own import own_sections
+from holdfast.profiles.stores import DATABASE, is_noun, nouns_of
 from holdfast.runner.shared_faults import EachPromise
 from holdfast.stores.store import KINDS
 
@@ -69,8 +70,6 @@ _PLATFORM_NEEDS = {
     "needs.freezing": "a database or a website whose processes can be stopped, by a shell or the node agent",
     "needs.growth": "a website that an autoscaler sizes",
     "needs.rollout": "a website whose workloads replace their pods when their template changes",
-    "needs.database.failover": "a database that fails over by itself",
-    "needs.database.switchover": "a database whose primary can be asked to hand over",
     "needs.web.write": "a website of which the profile says how customers have something confirmed",
     "needs.web.uses": "a website of which the profile names the stores that it depends on",
     "needs.web.https_address": "a website whose url begins with https://",
@@ -107,6 +106,11 @@ def needs_of_kind(key: str) -> list[Tag]:
     return [Tag(f"needs.{key}.{name}", "needs", meaning) for name, meaning in KINDS[key].needs.items()]
 
 
+def needs_of_noun(noun: str) -> list[Tag]:
+    """The tags for what any store of this noun may have. Only those of a database are in REGISTRY."""
+    return [Tag(f"needs.{noun}.{name}", "needs", f"a {noun} {meaning}") for name, meaning in STORE_NEEDS.items()]
+
+
 def own_tags(project: Path) -> list[Tag]:
     """The tags declared below [tool.holdfast.tags] in pyproject.toml."""
     try:
@@ -134,6 +138,7 @@ REGISTRY: tuple[Tag, ...] = (
         r"quarantine\.until\.\d{4}-\d{2}-\d{2}",
     ),
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
+    *needs_of_noun(DATABASE),
     *(Tag(name, "report", f"no effect any more: {why}") for name, why in table("retired_tags").items()),
     *own_tags(workspace_dir()),
 )
@@ -146,7 +151,9 @@ def find(word: str) -> Tag | None:
         return Tag(word, "trace", promises()[word].title)
     key = word.split(".")[1] if word.startswith("needs.") and word.count(".") == 2 else ""
     known = needs_of_systems() if key == "own" else needs_of_kind(key) if key in KINDS else REGISTRY
-    return next((tag for tag in known if tag.covers(word)), None)
+    if found := next((tag for tag in known if tag.covers(word)), None):
+        return found
+    return next((tag for tag in needs_of_noun(key) if tag.name == word and is_noun(key)), None)
 
 
 def needs(tags: Iterable[str]) -> list[Tag]:
@@ -181,6 +188,7 @@ def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()
         if find(word) or word in also:
             continue
         of_kinds = [tag for key in KINDS for tag in needs_of_kind(key)]
+        of_kinds += [tag for noun in nouns_of(KINDS) for tag in needs_of_noun(noun)]
         known = [*(tag.name for tag in (*REGISTRY, *needs_of_systems(), *of_kinds)), *promises(), *also]
         close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
         remedy = f"Did you mean @{close[0]}? " if close else ""

@@ -226,7 +226,7 @@ class Installation:
         there = {one.name: one for one in self.components if isinstance(one, kind)}
         if name in there or (not name and len(there) == 1):
             return there[name or next(iter(there))]
-        if name in (DATABASE, CACHE) and self.profile.section(name) and isinstance(store := self.store(name), kind):
+        if name in self.profile.nouns and self.profile.section(name) and isinstance(store := self.store(name), kind):
             return store  # features may call the only one by its noun
         if not there:
             raise Unknown(f"the profile names no {kind.__name__}")
@@ -235,8 +235,8 @@ class Installation:
         raise Unknown(f"the profile has {asked}; it has {names}")
 
     def store(self, noun: str) -> StoreWorkload:
-        """The "database" or the "cache": the only one, or that the website uses, or of that name. Else Unknown."""
-        names = list(self.profile.section(noun))
+        """The store of this noun: the only one, or that the website uses, or of that name. Else raises Unknown."""
+        names = [name for name, entry in self.profile.stores.items() if entry.noun == noun]
         if not names:
             raise Unknown(f"the profile names no {noun}")
         used = [name for name in names if self.profile.web and name in self.profile.site.uses]

@@ -24,7 +24,7 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
 from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
-from holdfast.profiles.stores import DATABASE, StoreSection
+from holdfast.profiles.stores import CACHE, DATABASE, StoreSection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import LOOK_S as LOOK_S
@@ -333,4 +333,4 @@ KINDS = cast(Plugins[Kind], stores.KINDS)
 
 def store_of(system: Installation, noun: str) -> Store:
     """The store that a sentence calls "database" or "cache"."""
-    return cast(Store, system.database if noun == DATABASE else system.cache)
+    return cast(Store, system.database if noun == DATABASE else system.cache if noun == CACHE else system.store(noun))
