@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from . import tls
-from .web import BadHttp, read_body, read_head
+from .incoming import BadHttp, read_body, read_head
 
 _LONGEST_S = 120.0  # longest lifetime, in case the run forgets it
 _ANY_PORT = 9  # of a datagram that is never sent
@@ -31,7 +31,7 @@ class _Decoy:
             if first := await reader.read(1):  # a single byte counts, also if no request comes of it
                 self.requests.append(heard := {"line": first.decode("latin-1"), "headers": {}, "body": ""})
                 rest, headers = await read_head(reader)
-                body = await read_body(reader, headers, until_end=False)
+                body = await read_body(reader, headers)
                 heard |= {"line": f"{heard['line']}{rest}", "headers": headers, "body": body.decode(errors="replace")}
                 head = f"HTTP/1.1 200 OK\r\ncontent-length: {len(self._answer)}\r\nconnection: close\r\n\r\n"
                 writer.write(head.encode() + self._answer)
