@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import ClassVar, Literal, Protocol
 
 from holdfast.base.plugins import Plugins
@@ -86,6 +86,7 @@ class SectionKind(Protocol):
     title: str
     section: type[StoreSection]
     resources: Callable[[], Mapping[str, str]]
+    requires: Sequence[str]
 
 
 KINDS: Plugins[SectionKind] = Plugins("holdfast.stores", "holdfast.stores.*.kind:KIND")

@@ -326,6 +326,8 @@ class Kind:
     steps: Sequence[Path] = ()  # files with sentences of its own
     victims: Sequence[Victim] = ()  # beside those that every store has
     words: Mapping[str, Mapping[str, object]] = field(default_factory=dict)  # parameter type -> word -> meaning
+    # The distributions that its `probe.py` and `queries.py` import in the observer, such as "pymongo>=4".
+    requires: Sequence[str] = ()
 
 
 KINDS = cast(Plugins[Kind], stores.KINDS)

@@ -93,6 +93,7 @@ KIND = Kind(
     discover=discovery.databases,
     resources=discovery.resources,
     promises="postgres",
+    requires=("psycopg",),
     host_variable="POSTGRES_HOST",
     needs={
         "failover": "a PostgreSQL with a failover manager",

@@ -135,6 +135,7 @@ KIND = Kind(
     runs=discovery.is_redis,
     discover=discovery.caches,
     promises="redis",
+    requires=("redis",),
     companions={SentinelSection: Sentinels},
     needs={
         "sentinel": "a Redis that Sentinels watch",
