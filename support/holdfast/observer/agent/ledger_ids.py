@@ -5,6 +5,8 @@ from __future__ import annotations
 import hashlib
 from dataclasses import dataclass
 
+NO_ROOM = 507  # the status of the last write before a writer stops because its store is nearly full
+KEY_LIFE_S = 3600  # a key that a writer has stored expires after this
 _PREFIX = "lg"
 _DIGITS = 6  # of the sequence number; a run of hours at 50 per second stays below a million
 _CHECKSUM = 8  # hexadecimal digits: one altered row in four thousand million would go unnoticed

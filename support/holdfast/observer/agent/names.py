@@ -34,3 +34,8 @@ class RecentNames:
             found = []
         addresses = {str(one[4][0]) for one in found}
         self._known[host] = (self._known[host][0], addresses.pop() if len(addresses) == 1 else host)
+
+
+def short_name(host: str) -> str:
+    """Returns what a confirmation calls a server: its address, or the first label of its name."""
+    return host if host.replace(".", "").isdigit() else host.split(".", 1)[0]
