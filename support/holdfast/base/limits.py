@@ -5,16 +5,17 @@ None of them is a promise: promised limits are in the features, and are never sc
 
 from __future__ import annotations
 
+import os
 from dataclasses import dataclass, fields
 
-from holdfast.base.settings import settings_from
+from holdfast.base.settings import patience_from
 
 
 @dataclass(frozen=True, slots=True)
 class Limits:
     """Timeouts in seconds. HOLDFAST_PATIENCE multiplies them for a slow host."""
 
-    connect: float = 1.5  # a refusal must come within 5 s, of which startup takes 3
+    connect: float = 15.0  # one API call, with DNS, a proxy, TLS, a cloud's token review and the pauses after a 429
     observer_ready: float = 240.0  # first install: the nodes pull the image, about 400 MB
     at_rest: float = 15.0  # until labels and streams have settled after whatever came before
     steady: float = 3.0  # for which it must stay so: labels that two writers set in turn change every two seconds
@@ -26,9 +27,8 @@ class Limits:
     journal: float = 30.0  # until the lines of a finished run are read back
 
     def scaled(self, factor: float) -> Limits:
-        """The same table with every value multiplied, except the connection: its refusal has a promised time."""
-        values = {field.name: getattr(self, field.name) * factor for field in fields(self)}
-        return Limits(**{**values, "connect": self.connect})
+        """The same table with every value multiplied."""
+        return Limits(**{field.name: getattr(self, field.name) * factor for field in fields(self)})
 
     def lines(self) -> list[str]:
         """One line per limit, for the start of a run and the report's environment page."""
@@ -37,4 +37,9 @@ class Limits:
 
 def patiently(seconds: float) -> float:
     """Scales a timeout outside of a run, as in `holdfast up`. Raises Refusal for an invalid HOLDFAST_PATIENCE."""
-    return seconds * settings_from().patience
+    return seconds * patience_from(os.environ)
+
+
+def api_call_s() -> float:
+    """The timeout of a call to an API server that has answered before. HOLDFAST_PATIENCE only lengthens it."""
+    return max(Limits().connect, patiently(Limits().connect))

@@ -43,14 +43,16 @@ def settings_from(environment: Mapping[str, str] | None = None) -> Settings:
     """The settings of this run; Refusal with the variable's name when a value cannot be read."""
     known = os.environ if environment is None else environment
     return Settings(
-        patience=_patience(known.get("HOLDFAST_PATIENCE") or "1"),
+        patience=patience_from(known),
         keep=_keep(known.get("KEEP") or "none"),
         run=_run(known.get("HOLDFAST_RUN") or new_run()),
         worker=known.get(WORKER_VARIABLE, ""),
     )
 
 
-def _patience(text: str) -> float:
+def patience_from(environment: Mapping[str, str]) -> float:
+    """The factor for technical timeouts. Raises Refusal for an invalid one."""
+    text = environment.get("HOLDFAST_PATIENCE") or "1"
     try:
         factor = float(text)
     except ValueError:

@@ -104,6 +104,15 @@ class Unknown(Exception):
     """Nothing could be observed, so nothing is known: behave says "error", the report "broken", never green."""
 
 
+class OwnTrouble(Exception):
+    """The suite's own way to the cluster is slow, busy or broken. That says nothing about the platform."""
+
+
+def is_own_trouble(error: BaseException | None) -> bool:
+    """Whether an error is an OwnTrouble, or was raised from one."""
+    return error is not None and (isinstance(error, OwnTrouble) or is_own_trouble(error.__cause__))
+
+
 class AccessDenied(Unknown):
     """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
 
@@ -134,7 +143,7 @@ def eventually(
     to 2 s if polls are slow.
 
     A Final complaint ends the wait at once. After the deadline one last poll decides. Raises Broken with the timeline,
-    or Unknown if every poll failed or the last came too late to say anything about the deadline.
+    or Unknown if every poll failed, or if the last came too late or too early to say anything about the deadline.
     """
     look: _Poller[T] = _Poller(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
@@ -156,6 +165,8 @@ def eventually(
             )
         remark(f"{reason}: was only right at the last look, after {look.elapsed:.1f} s of {within:g} s")
         return look.last
+    if is_own_trouble(look.error) and look.seen_at < within - _LATEST_LOOK:
+        raise Unknown(f"{reason}: nothing could be observed after {look.seen_at:.1f} s.\nLast error: {look.error}")
     raise look.failure(reason, f"waited {look.elapsed:.1f} s")
 
 
@@ -232,7 +243,8 @@ class _Poller(Generic[T]):
         self._start = clock.now()
         self._right_since = float("inf")  # on that clock
         self._good: list[T] = []  # the last good observation, or nothing
-        self._error: Exception | None = None
+        self.error: Exception | None = None
+        self.seen_at = float("inf")  # seconds from the start to the end of the last good observation
         self.hopeless = False  # whether a complaint was Final
         self.timeline = Timeline()
 
@@ -256,10 +268,10 @@ class _Poller(Generic[T]):
         except self._retrying as error:
             if isinstance(error, AccessDenied) and error.certain:
                 raise
-            self._error, self._right_since = error, float("inf")
+            self.error, self._right_since = error, float("inf")
             self.timeline.add(self.elapsed, f"({error})")
             return
-        self._error = None
+        self.error, self.seen_at = None, self.elapsed
         told = "; ".join(map(str, self.last)) if isinstance(self.last, list) and self.last else str(self.last)
         self.timeline.add(self.elapsed, told)
         if isinstance(self._matcher, ComplaintMatcher):
@@ -270,13 +282,13 @@ class _Poller(Generic[T]):
         self._right_since = min(self._right_since, self._clock.now()) if right else float("inf")
 
     def failure(self, reason: str, duration: str) -> Exception:
-        if isinstance(self._error, AccessDenied):
-            return self._error
+        if isinstance(self.error, AccessDenied):
+            return self.error
         if not self._good:
-            return Unknown(f"{reason}: nothing could be observed ({duration}).\nLast error: {self._error}")
+            return Unknown(f"{reason}: nothing could be observed ({duration}).\nLast error: {self.error}")
         short = f"as promised, but only for the last {self.right_for:.1f} s" if self.right_for >= 0 else ""
         lines = [f"{reason} ({duration}).", f"Seen:      {short or mismatch(self._matcher, self.last)}"]
-        lines += [f"Last error: {self._error}"] if self._error else []
+        lines += [f"Last error: {self.error}"] if self.error else []
         wanted = StringDescription()
         self._matcher.describe_to(wanted)
         lines += [f"Promised:  {wanted}", f"Timeline:  {self.timeline}"]

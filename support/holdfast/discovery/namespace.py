@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cache, cached_property, partial
 from typing import Any, TypeVar
 
+from holdfast.base.limits import api_call_s
 from holdfast.base.waiting import Deadline
 from holdfast.discovery.hints import is_role
 from holdfast.kube import ApiError, Cluster, Json, NotFound, Unreachable
@@ -21,15 +22,12 @@ from holdfast.scenario.installation import is_ingress_pod
 
 T = TypeVar("T")
 
-# Ten seconds are promised for `discover`; start-up, authentication and output take four of them on a slow host.
-WITHIN_S = 6.0
 _WORKLOADS = ("deployments", "statefulsets", "daemonsets")
 _KINDS = (
     *(*_WORKLOADS, "pods", "services", "configmaps", "endpoints"),
     *("ingresses", "horizontalpodautoscalers", "poddisruptionbudgets", "replicasets", "networkpolicies"),
 )
 _OF_STORES = (*_WORKLOADS, "replicasets", "pods", "services", "configmaps", "endpoints", "poddisruptionbudgets")
-_GUARD_S = 30.0
 _ROUTES = ("httproutes", "ingressroutes", "routes")  # custom resources
 _ENTRANCE, _CLASSES = "entrance", "ingressclasses"
 
@@ -133,7 +131,7 @@ def read(cluster: Cluster, name: str) -> Namespace:
 def read_stores(cluster: Cluster, name: str) -> Namespace:
     """As much as tells how its stores are configured and may be read. Raises ApiError: a guard needs an answer."""
     kinds = [*_OF_STORES, *(kind for store in KINDS.values() for kind in store.resources())]
-    answers = at_once({kind: partial(listed, cluster, kind, name) for kind in kinds}, _GUARD_S)
+    answers = at_once({kind: partial(listed, cluster, kind, name) for kind in kinds}, 2 * api_call_s())
     for error in (one for one in answers.values() if isinstance(one, ApiError)):
         if not isinstance(error, Forbidden | NotFound):
             raise error
@@ -149,9 +147,10 @@ def listed(cluster: Cluster, kind: str, namespace: str) -> list[Json]:
     return found
 
 
-def at_once(questions: Mapping[str, Callable[[], T]], within: float = WITHIN_S) -> Mapping[str, T | ApiError]:
+def at_once(questions: Mapping[str, Callable[[], T]], within: float | None = None) -> Mapping[str, T | ApiError]:
     """The result of each call, or its error; calls that take longer than `within` seconds are abandoned."""
     answers: dict[str, Any] = {}
+    within = within or api_call_s()
 
     def ask(name: str, question: Callable[[], T]) -> None:
         try:

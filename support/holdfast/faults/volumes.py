@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from hamcrest import equal_to, greater_than
-from kubernetes.utils.quantity import parse_quantity
 
 from holdfast.base.errors import Refusal, unsafe_target
 from holdfast.base.waiting import Deadline
@@ -18,6 +17,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.execution import ExecResult
+from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of
 
 _FILLER = ".holdfast-full"  # in the volume's own folder; what does not fit into it as a whole goes into a second one
@@ -150,7 +150,7 @@ def lacking(cluster: Cluster, place: Place, folder: str) -> str:
 def claimed(cluster: Cluster, namespace: str, claim: str) -> int:
     """The capacity of a PVC in bytes."""
     capacity = cluster.get("persistentvolumeclaims", claim, namespace).get("status", {}).get("capacity", {})
-    return int(parse_quantity(capacity.get("storage", "0")))  # type: ignore[no-untyped-call]
+    return int(amount(capacity.get("storage", "0")))
 
 
 def described(cluster: Cluster, pod: Json, place: Place, folder: str) -> Json:

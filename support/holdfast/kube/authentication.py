@@ -1,4 +1,9 @@
-"""Cluster authentication as in kubectl: tokens, token files, basic auth and exec credential plugins."""
+"""Finds the current token or certificate of a context, which the `kubernetes` package then presents.
+
+The package cannot be left to find them. It reads a token file once. It runs an exec plugin without a timeout, before
+every call in a token's last five minutes, and goes on anonymously if that fails. It renews an OIDC token without
+verifying the provider's certificate.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +17,7 @@ import sys
 import threading
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import pairwise
 from pathlib import Path
@@ -23,10 +28,12 @@ from holdfast.base.waiting import Deadline
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
 
+RENEWAL = "credential renewal"  # the name of its thread
 _TOLD_AFTER_S = 5.0  # a slower plugin is named on stderr, to explain the wait
 _WITHIN_S = 60.0  # longest wait for a program: a person may have to confirm in a browser
 _GLANCE_S = 1.0  # how often a slow plugin's stderr is forwarded: it may prompt the user
 _AGAIN_S = 10.0  # backoff after a useless answer, so that the plugin does not run for every request
+_EARLY_S = 60.0  # before a credential expires, its renewal begins in the background
 _TOKEN = re.compile("[!-~]+")  # visible ASCII: anything else cannot stand in a header
 _SUCCESSORS = {  # of the auth providers that kubectl has removed
     "gcp": ("gke-gcloud-auth-plugin", "Install it, then run `gcloud container clusters get-credentials` again."),
@@ -36,18 +43,19 @@ _SUCCESSORS = {  # of the auth providers that kubectl has removed
 
 @dataclass(frozen=True, slots=True)
 class Credential:
-    """The credential of one request; empty if the context uses its kubeconfig's client certificate, or nothing."""
+    """The credential of one request; empty if the context uses its kubeconfig's certificate or password, or nothing."""
 
-    authorization: str = ""  # the header of this name
+    token: str = field(default="", repr=False)
     certificate: str = ""  # PEM, with its key: from a program
-    key: str = ""
+    key: str = field(default="", repr=False)
     ends: float = math.inf  # seconds since 1970
 
 
 class SignIn:
     """The current credentials of one context. Thread-safe.
 
-    An exec plugin runs again only when its credential has expired or was rejected.
+    A call in a credential's last minute starts the exec plugin in the background. Calls wait for the plugin only when
+    the credential has expired or was rejected. No timer runs, so an idle process starts no plugin and can be forked.
     """
 
     def __init__(self, access: Access, *, told_after: float = _TOLD_AFTER_S, within: float = _WITHIN_S) -> None:
@@ -55,6 +63,7 @@ class SignIn:
         self._lock = threading.Lock()
         self._token = str(access.user.get("token") or "")  # the last good one
         self._answer: Credential | Refusal | None = None  # of the program
+        self._renew_at = math.inf  # seconds since 1970: the next call of the program in the background
         self._not_before = 0.0  # on the monotonic clock: the next call of the program
 
     @property
@@ -69,8 +78,7 @@ class SignIn:
         if user.get("tokenFile") or user.get("token"):
             return self._bearer(self._newest_token(user.get("tokenFile")))
         if user.get("username"):
-            pair = f"{user['username']}:{user.get('password', '')}".encode()
-            return Credential(f"Basic {base64.b64encode(pair).decode()}")
+            return Credential()
         if user.get("exec"):
             return self._from_program(refused)
         if user.get("auth-provider"):
@@ -79,7 +87,7 @@ class SignIn:
 
     def _bearer(self, token: str) -> Credential:
         if _TOKEN.fullmatch(token):
-            return Credential(f"Bearer {token}")
+            return Credential(token)
         sentence = f'The token of the context "{self._access.context}" is cut off or no token at all.'
         raise Refusal(sentence, "Copy it again, on one line.", ExitCode.MISSING_RIGHT)
 
@@ -94,18 +102,37 @@ class SignIn:
         return self._token.strip()
 
     def _from_program(self, refused: Credential | None) -> Credential:
-        with self._lock:  # concurrent callers share one answer
-            before = self._answer
-            if isinstance(before, Credential) and before != refused and time.time() < before.ends:
-                return before
-            if time.monotonic() >= self._not_before:
-                self._answer = self._ask()
+        if current := self._usable(refused):
+            if time.time() >= self._renew_at and self._lock.acquire(blocking=False):
+                threading.Thread(target=self._renew, name=RENEWAL, daemon=True).start()
+            return current
+        with self._lock:  # concurrent callers share one answer, also that of a renewal
+            if not self._usable(refused) and time.monotonic() >= self._not_before:
+                before = self._answer
+                self._keep(self._ask())
                 new = isinstance(self._answer, Credential) and self._answer != before
                 self._not_before = 0.0 if new else time.monotonic() + _AGAIN_S
             if isinstance(self._answer, Credential):
                 return self._answer
             assert self._answer is not None
             raise self._answer
+
+    def _usable(self, refused: Credential | None) -> Credential | None:
+        answer = self._answer
+        return answer if isinstance(answer, Credential) and answer != refused and time.time() < answer.ends else None
+
+    def _renew(self) -> None:
+        """Asks the plugin and releases the lock. If the plugin fails, the credential serves until it expires."""
+        try:
+            answer = self._ask()
+            self._keep(answer if isinstance(answer, Credential) else self._answer)
+        finally:
+            self._lock.release()
+
+    def _keep(self, answer: Credential | Refusal | None) -> None:
+        if isinstance(answer, Credential):  # a plugin with a cache repeats itself: ask again after half of what is left
+            self._renew_at = max(answer.ends - _EARLY_S, (time.time() + answer.ends) / 2)
+        self._answer = answer
 
     def _ask(self) -> Credential | Refusal:
         try:
@@ -155,13 +182,13 @@ def _run(
                 return subprocess.CompletedProcess(words, process.returncode, out, err)
             except subprocess.TimeoutExpired as late:
                 said = late.stderr or b""
-                _show(said[shown:].decode(errors="replace"))
+                show(said[shown:].decode(errors="replace"))
                 shown = len(said)
                 if deadline.over:
                     process.kill()
                     raise
                 if patience.over and not told:
-                    _show(f"{waiting}\n")
+                    show(f"{waiting}\n")
                     told = True
             except BaseException:  # Ctrl-C: leaving the block waits for the program's end
                 process.kill()
@@ -192,7 +219,8 @@ def _at_terminal() -> bool:
         return False
 
 
-def _show(text: str) -> None:
+def show(text: str) -> None:
+    """Writes to the real stderr."""
     if text and sys.__stderr__:  # not sys.stderr, which behave keeps for the report
         sys.__stderr__.write(text)
         sys.__stderr__.flush()
@@ -212,7 +240,7 @@ def _credential_in(status: Any) -> Credential:
         raise ValueError("neither a token nor a certificate with its key")
     end = status.get("expirationTimestamp")
     ends = datetime.fromisoformat(end).timestamp() if end else math.inf
-    return Credential(f"Bearer {token}" if token else "", certificate, key, ends)
+    return Credential(token or "", certificate, key, ends)
 
 
 def _token_of(provider: Json, context: str) -> str:

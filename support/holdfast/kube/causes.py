@@ -26,7 +26,7 @@ def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Ref
     """`remedy` is used if the credentials were rejected."""
     if isinstance(error, ApiError) and error.status:
         return _answered(error, server, context, remedy)
-    chain = list(_chain(error))
+    chain = list(chain_of(error))
 
     def one(*kinds: type[E]) -> E | None:
         return next((each for each in chain if isinstance(each, kinds)), None)
@@ -57,6 +57,9 @@ def _answered(error: ApiError, server: str, context: str, remedy: str) -> Refusa
     if error.status == 403:
         sentence = f'The context "{context}" has no credentials for the cluster at {server}.'
         return Refusal(sentence, remedy, ExitCode.MISSING_RIGHT)
+    if error.status == 429:
+        sentence = f'The cluster at {server} (context "{context}") is too busy: it throttles every call (429).'
+        return Refusal(sentence, "Try again later, or wait longer with HOLDFAST_PATIENCE=2.", ExitCode.NO_PLATFORM)
     sentence = f'What answers at {server} (context "{context}") is no healthy cluster: {error}.'
     advice = "Correct the server in the kubeconfig, or look at its control plane."
     return Refusal(sentence, advice, ExitCode.NO_PLATFORM)
@@ -74,7 +77,7 @@ def _distrusted(error: ssl.SSLCertVerificationError, server: str, way: str) -> t
     return sentence, "Take the kubeconfig from the cluster again: one that was made anew has a new authority."
 
 
-def _chain(error: BaseException | None) -> Iterator[BaseException]:
+def chain_of(error: BaseException | None) -> Iterator[BaseException]:
     """An error and what led to it, the outermost first."""
     while error is not None:
         yield error

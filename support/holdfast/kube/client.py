@@ -1,4 +1,4 @@
-"""The cluster client: plain JSON, a timeout on every call, no retries, and a log of every mutation."""
+"""The cluster client: plain JSON, a deadline on every call, and a log of every mutation."""
 
 from __future__ import annotations
 
@@ -6,24 +6,58 @@ import json
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, Protocol
 
+from holdfast.base.limits import Limits, api_call_s, patiently
 from holdfast.kube import forwarding
-from holdfast.kube.connecting import open_transport
 from holdfast.kube.errors import ApiError, Forbidden, NotFound
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
-from holdfast.kube.transport import ApiTransport, DryRun, Transport
+
+if TYPE_CHECKING:  # it imports the `kubernetes` package, which is slow, and needed only from `connect` on
+    from holdfast.kube.transport import ApiTransport
 
 Objects = list[Json]
 
-_CALL_S = 10.0  # longest wait for one ordinary call; a healthy API server answers in milliseconds
 _FIELD_MANAGER = "holdfast"
 _PATCHES = {
     "merge": "application/merge-patch+json",
     "json": "application/json-patch+json",
     "strategic": "application/strategic-merge-patch+json",
 }
+
+
+class Transport(Protocol):
+    """What the cluster client needs below it; the unit tests put a recording fake here."""
+
+    def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
+        """The body of a good answer; ApiError for any other."""
+
+    def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
+        """Status and body, whatever the status; ApiError only when the API server itself refuses."""
+
+    def now(self) -> datetime:
+        """The time by the API server's clock."""
+
+
+class DryRun:
+    """A transport that changes nothing."""
+
+    def __init__(self, real: Transport) -> None:
+        self._real = real
+
+    def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
+        if method == "DELETE":  # the API server disregards the query of a deletion that has a body
+            body = {**body, "dryRun": ["All"]}
+        dry = {} if method == "GET" else {"dryRun": "All"}
+        return self._real.send(method, path, {**query, **dry}, body, content, within)
+
+    def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
+        del body, within, headers
+        raise TypeError(f"there is no dry run of {method} {path}")
+
+    def now(self) -> datetime:
+        return self._real.now()
 
 
 class Cluster:
@@ -36,12 +70,14 @@ class Cluster:
         self._transport = transport
 
     @classmethod
-    def connect(cls, kubeconfig: Path | Sequence[Path], context: str | None, within: float = 4.0) -> Cluster:
+    def connect(cls, kubeconfig: Path | Sequence[Path], context: str | None, within: float | None = None) -> Cluster:
         """A client whose server has answered once, `within` seconds at most; `holdfast.clusters.choice` chooses it.
 
         Raises Refusal when there is no configuration, no such context, or no answer.
         """
-        transport, name = open_transport(kubeconfig, context, within)
+        from holdfast.kube.connecting import open_transport
+
+        transport, name = open_transport(kubeconfig, context, within or patiently(Limits().connect))
         return cls(transport, name, transport.server)
 
     def unrecorded(self) -> Cluster:
@@ -90,6 +126,7 @@ class Cluster:
         """Changes parts of an object; `body` is a list for `json`, an object otherwise."""
         self._record("patch", kind, name, namespace, subresource)
         path = kind_of(kind).path(namespace, name, subresource)
+        body = [*body] if how == "json" else body  # the package would send anything else as a strategic patch
         return self._json("PATCH", path, {"fieldManager": _FIELD_MANAGER}, body, _PATCHES[how])
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
@@ -141,6 +178,8 @@ class Cluster:
         return ExecSession(self._streams(), namespace, pod, command, container)
 
     def _streams(self) -> ApiTransport:
+        from holdfast.kube.transport import ApiTransport
+
         if not isinstance(self._transport, ApiTransport):
             raise TypeError("commands in containers need a connection to a real cluster")
         return self._transport
@@ -163,7 +202,7 @@ class Cluster:
             "tailLines": tail,
         }
         path = kind_of("pods").path(namespace, pod, "log")
-        return self._transport.send("GET", path, query, None, "", _CALL_S).decode(errors="replace")
+        return self._transport.send("GET", path, query, None, "", api_call_s()).decode(errors="replace")
 
     def proxy(
         self,
@@ -253,7 +292,7 @@ class Cluster:
         body: Any = None,
         content: str = "application/json",
     ) -> Json:
-        answer: Json = json.loads(self._transport.send(method, path, query or {}, body, content, _CALL_S))
+        answer: Json = json.loads(self._transport.send(method, path, query or {}, body, content, api_call_s()))
         return answer
 
     def _record(self, verb: str, kind: str, name: str, namespace: str | None, part: str = "") -> None:

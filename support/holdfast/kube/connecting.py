@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.kube.authentication import SignIn
+from holdfast.base.waiting import Deadline
+from holdfast.kube.authentication import SignIn, show
 from holdfast.kube.causes import refusal_for
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.kinds import kind_of
@@ -17,6 +18,8 @@ from holdfast.kube.kubeconfig import Access, read
 from holdfast.kube.transport import ApiTransport
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+_ANNOUNCE_AFTER_S = 2.0  # a slower API server is named on stderr, to explain the wait
+_MOST_TRAVEL_S = 5.0  # a first call that took longer was held up by more than distance
 _IMPERSONATION = ("as", "as-groups", "as-uid", "as-user-extra")
 
 
@@ -34,9 +37,14 @@ def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, withi
     # A thread, because name resolution cannot be given a time limit.
     attempt = threading.Thread(target=lambda: outcome.append(_try(transport, within)), daemon=True)
     attempt.start()
-    attempt.join(within)
+    deadline = Deadline(within)
+    attempt.join(deadline.left(at_most=_ANNOUNCE_AFTER_S))
+    if attempt.is_alive() and not deadline.over:
+        show(f"waiting up to {within:g} s for the API server at {transport.server}\n")
+    attempt.join(deadline.left())
     error = outcome[0] if outcome else TimeoutError(f"no answer after {within:g} s")
     if error is None:
+        transport.travel_s = min(within - deadline.left(), _MOST_TRAVEL_S)
         return transport, access.context
     raise refusal_for(error, transport.server, access.context, sign_in.remedy) from error
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from holdfast.base.waiting import OwnTrouble
+
 
 class ApiError(Exception):
     """The API server refused a call, or something between it and the target did."""
@@ -14,6 +16,7 @@ class ApiError(Exception):
         self.reason = reason
         self.message = message
         self.causes = causes or {}  # `details.causes` of the Status: reason -> message
+        self.retry_after = 0.0  # seconds, from the header of that name
 
 
 class NotFound(ApiError):
@@ -28,11 +31,15 @@ class Forbidden(ApiError):
     """RBAC denies the call (403)."""
 
 
-class Unreachable(ApiError):
+class Unreachable(ApiError, OwnTrouble):
     """No answer in time; status is 0. The call may or may not have taken effect."""
 
 
-_BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Conflict}
+class Overloaded(ApiError, OwnTrouble):
+    """The API server refuses the call for now (429), or has given it up (504)."""
+
+
+_BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Conflict, 429: Overloaded, 504: Overloaded}
 
 
 def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> ApiError:

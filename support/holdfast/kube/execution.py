@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 import contextlib
-from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
-import websocket
 from yaml import safe_load
 
+from holdfast.base.limits import api_call_s
 from holdfast.base.waiting import Deadline
 from holdfast.kube.errors import ApiError, Unreachable
-from holdfast.kube.transport import ApiTransport
 
-_CONNECT_S = 5.0  # longest wait for the API server to open the stream; it answers in milliseconds when it is well
-_STDIN_PIECE = 256 * 1024  # bytes per frame; far below the server's frame limit
-_PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")  # the newest first; each frame begins with its channel:
-_STDIN, _STDOUT, _STDERR, _RESULT, _CLOSE = 0, 1, 2, 3, 255
+if TYPE_CHECKING:  # their packages are slow to import
+    from holdfast.kube.streams import Stream
+    from holdfast.kube.transport import ApiTransport
+
+_PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")  # the newest first
+_STDOUT, _STDERR, _RESULT = 1, 2, 3  # channels
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,22 +43,26 @@ def execute(
 
     Raises Unreachable when it did not end in time (it may still be running), NotFound when the pod is gone.
     """
-    deadline = Deadline(within)
-    line = _open(transport, namespace, pod, command, container, stdin is not None, within)
+    deadline = Deadline(within + transport.travel_s)
+    stream = _open(transport, namespace, pod, command, container, stdin is not None, min(api_call_s(), within))
     try:
         if stdin is not None:
-            with contextlib.suppress(BrokenPipeError, ConnectionResetError):  # it ended without reading all of it
-                _send(line, stdin, deadline)
-        told = _receive(line, deadline)
-    except (TimeoutError, websocket.WebSocketTimeoutException) as late:
-        why = f"{command[0]} in {pod} was still running after {within:g} s"
-        raise Unreachable(0, "command did not end", why) from late
-    except (OSError, websocket.WebSocketException) as error:
-        raise Unreachable(0, "the stream to the container broke", f"{command[0]} in {pod}: {error}") from error
+            with contextlib.suppress(ConnectionError):  # it ended without reading all of it
+                stream.send(stdin, deadline, last=True)
+        while stream.receive(deadline):
+            pass
+    except OSError as error:
+        if stream.received[_RESULT]:  # the last that comes: the server may hang up before its end is answered
+            pass
+        elif isinstance(error, TimeoutError):
+            why = f"{command[0]} in {pod} was still running after {within:g} s"
+            raise Unreachable(0, "command did not end", why) from error
+        else:
+            raise Unreachable(0, "the stream to the container broke", f"{command[0]} in {pod}: {error}") from error
     finally:
-        line.shutdown()  # at once: a polite end waits for the other side
-    out, err = told[_STDOUT].decode(errors="replace"), told[_STDERR].decode(errors="replace")
-    return ExecResult(out, err, _exit_code(told[_RESULT]))
+        stream.close()
+    out, err = (stream.received[channel].decode(errors="replace") for channel in (_STDOUT, _STDERR))
+    return ExecResult(out, err, _exit_code(stream.received[_RESULT]))
 
 
 class ExecSession:
@@ -70,29 +74,23 @@ class ExecSession:
     def __init__(
         self, transport: ApiTransport, namespace: str, pod: str, command: Sequence[str], container: str | None
     ) -> None:
-        self._line = _open(transport, namespace, pod, command, container, True, _CONNECT_S)
+        self._stream = _open(transport, namespace, pod, command, container, True, api_call_s())
 
     def ask(self, question: str, within: float) -> str | None:
         """The answer; None on timeout or if the command has exited, which closes the session."""
-        deadline, told = Deadline(within), bytearray()
-        with contextlib.suppress(OSError, websocket.WebSocketException):
-            _set_timeout(self._line, deadline)
-            self._line.send_binary(bytes([_STDIN]) + f"{question}\n".encode())
-            while not told.endswith(b"\0"):
-                _set_timeout(self._line, deadline)
-                kind, frame = self._line.recv_data_frame(control_frame=True)
-                if kind == websocket.ABNF.OPCODE_CLOSE:
-                    break
-                if kind == websocket.ABNF.OPCODE_BINARY and frame.data[:1] == bytes([_STDOUT]):
-                    told += frame.data[1:]
-        if told.endswith(b"\0"):
-            return told[:-1].decode(errors="replace")
+        deadline, received = Deadline(within), self._stream.received
+        received.clear()
+        with contextlib.suppress(OSError):
+            self._stream.send(f"{question}\n".encode(), deadline)
+            while self._stream.receive(deadline):
+                if received[_STDOUT].endswith(b"\0"):
+                    return received[_STDOUT][:-1].decode(errors="replace")
         self.close()
         return None
 
     def close(self) -> None:
         """The command reads the end of its input."""
-        self._line.shutdown()
+        self._stream.close()
 
 
 def _open(
@@ -103,45 +101,12 @@ def _open(
     container: str | None,
     reads: bool,
     within: float,
-) -> Any:
+) -> Stream:
     query = [("command", word) for word in command]
     query += [("stdout", "true"), ("stderr", "true"), ("stdin", str(reads).lower())]
     query += [("container", container)] if container else []
     path = f"/api/v1/namespaces/{namespace}/pods/{pod}/exec"
-    return transport.open_stream(path, query, _PROTOCOLS, min(_CONNECT_S, within))
-
-
-def _send(line: Any, data: bytes, deadline: Deadline) -> None:
-    for start in range(0, len(data), _STDIN_PIECE):
-        _set_timeout(line, deadline)
-        line.send_binary(bytes([_STDIN]) + data[start : start + _STDIN_PIECE])
-    if line.getsubprotocol() == _PROTOCOLS[0]:  # older servers cannot be told that nothing more comes
-        line.send_binary(bytes([_CLOSE, _STDIN]))
-
-
-def _receive(line: Any, deadline: Deadline) -> dict[int, bytearray]:
-    """What came on each channel until the server closed the stream."""
-    told: dict[int, bytearray] = defaultdict(bytearray)
-    while True:
-        _set_timeout(line, deadline)
-        try:
-            # Control frames too: pings must not extend the timeout.
-            kind, frame = line.recv_data_frame(control_frame=True)
-        except (OSError, websocket.WebSocketException):
-            if told[_RESULT]:  # the last that comes: the server may hang up before its end is answered
-                return told
-            raise
-        if kind == websocket.ABNF.OPCODE_CLOSE:
-            return told
-        if kind in (websocket.ABNF.OPCODE_BINARY, websocket.ABNF.OPCODE_TEXT) and frame.data:
-            told[frame.data[0]] += frame.data[1:]
-
-
-def _set_timeout(line: Any, deadline: Deadline) -> None:
-    """Sets the socket timeout to the remaining time."""
-    if deadline.over:
-        raise TimeoutError
-    line.settimeout(deadline.left())
+    return transport.open_stream(path, query, _PROTOCOLS, within)
 
 
 def _exit_code(result: bytearray) -> int:

@@ -3,39 +3,34 @@
 from __future__ import annotations
 
 import re
-
-import websocket
+from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Deadline
 from holdfast.kube.errors import ApiError, Unreachable
-from holdfast.kube.transport import ApiTransport
 
-_PROTOCOL = "v4.channel.k8s.io"  # each frame begins with its channel, and each channel with the port
+if TYPE_CHECKING:  # it imports the `kubernetes` package
+    from holdfast.kube.transport import ApiTransport
+
+_PROTOCOL = "v4.channel.k8s.io"  # each channel begins with the port
 _DATA, _ERROR, _PORT_BYTES = 0, 1, 2
-_PIECE = 256 * 1024  # bytes per frame
 _HEAD = re.compile(rb"HTTP/1\.[01] (\d{3}).*?\r\ncontent-length: *(\d+).*?\r\n\r\n", re.IGNORECASE | re.DOTALL)
 
 
 def exchange(transport: ApiTransport, pod: str, port: int, request: bytes, within: float) -> tuple[int, bytes]:
     """Status and body of an answer that states its length. `pod`: its API path. Raises ApiError."""
-    deadline, told = Deadline(within), {_DATA: bytearray(), _ERROR: bytearray()}
-    line = transport.open_stream(f"{pod}/portforward", [("ports", str(port))], [_PROTOCOL], within)
-    try:
-        for start in range(0, len(request), _PIECE):
-            line.send_binary(bytes([_DATA]) + request[start : start + _PIECE])
-        while not (whole := _whole(told[_DATA])):
-            if deadline.over:
-                raise TimeoutError(f"no answer within {within:g} s")
-            line.settimeout(deadline.left())
-            kind, frame = line.recv_data_frame(control_frame=True)
-            if kind == websocket.ABNF.OPCODE_BINARY and frame.data:
-                told[frame.data[0]] += frame.data[1:]
-            if (error := told[_ERROR][_PORT_BYTES:]) or kind == websocket.ABNF.OPCODE_CLOSE:
+    deadline, is_open = Deadline(within + transport.travel_s), True
+    stream = transport.open_stream(f"{pod}/portforward", [("ports", str(port))], [_PROTOCOL], within)
+    try:  # not by the package's `portforward`, whose thread has no deadline
+        stream.send(request, deadline)
+        while not (whole := _whole(stream.received[_DATA])):
+            if (error := stream.received[_ERROR][_PORT_BYTES:]) or not is_open:
                 raise ApiError(502, "port-forward failed", error.decode(errors="replace") or "closed without an answer")
-    except (OSError, websocket.WebSocketException) as broken:
-        raise Unreachable(0, "the port-forward broke", f"{pod}: {broken}") from broken
+            is_open = stream.receive(deadline)
+    except OSError as broken:
+        why = f"no answer within {within:g} s" if isinstance(broken, TimeoutError) else broken
+        raise Unreachable(0, "the port-forward broke", f"{pod}: {why}") from broken
     finally:
-        line.shutdown()
+        stream.close()
     return whole
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from decimal import Decimal
 
-from kubernetes.utils.quantity import parse_quantity
-
 
 def amount(text: object) -> Decimal:
     """Parses a Kubernetes quantity such as 200m or 1Gi."""
+    from kubernetes.utils.quantity import parse_quantity  # slow, and not needed by every command
+
     parse: Callable[[object], Decimal] = parse_quantity  # untyped in its package
     return parse(text)
 

@@ -1,63 +1,39 @@
-"""HTTP calls to the API server: with timeouts, without retries, raising holdfast's own exceptions."""
+"""Calls to the API server through the `kubernetes` package, under one deadline each, raising holdfast's exceptions.
+
+The package's own retries are off: they know no deadline, and would repeat a 429 that a pod has answered.
+"""
 
 from __future__ import annotations
 
 import json
-import threading
+import ssl
 import time
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
-from typing import Any, Protocol, TypeVar
-from urllib.parse import urlencode
+from typing import Any, TypeVar
 
 import urllib3
 import websocket
+from kubernetes.client import ApiClient, ApiException
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.kube.authentication import Credential, SignIn
-from holdfast.kube.connections import connect, pool_for
+from holdfast.kube.causes import chain_of
+from holdfast.kube.connections import ApiClients, open_socket
 from holdfast.kube.errors import ApiError, CutShort, Unreachable, error_for
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
+from holdfast.kube.streams import Stream
 
 T = TypeVar("T")
+Query = Sequence[tuple[str, Any]]
 
-_LEAST_S = 0.01  # seconds for the rest of a connection whose time is over: 0 would mean "never wait", not "too late"
-
-
-class Transport(Protocol):
-    """What the cluster client needs below it; the unit tests put a recording fake here."""
-
-    def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
-        """The body of a good answer; ApiError for any other."""
-
-    def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
-        """Status and body, whatever the status; ApiError only when the API server itself refuses."""
-
-    def now(self) -> datetime:
-        """The time by the API server's clock."""
-
-
-class DryRun:
-    """A transport that changes nothing."""
-
-    def __init__(self, real: Transport) -> None:
-        self._real = real
-
-    def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
-        if method == "DELETE":  # the API server disregards the query of a deletion that has a body
-            body = {**body, "dryRun": ["All"]}
-        dry = {} if method == "GET" else {"dryRun": "All"}
-        return self._real.send(method, path, {**query, **dry}, body, content, within)
-
-    def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
-        del body, within, headers
-        raise TypeError(f"there is no dry run of {method} {path}")
-
-    def now(self) -> datetime:
-        return self._real.now()
+_LEAST_S = 0.01  # seconds for the rest of a call whose time is over: 0 would mean "no limit", not "too late"
+_LEAST_PAUSE_S = 1.0  # after a 429 that names no time; the API server itself names no less
+_BROKEN = (ApiException, urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException)
+_CLOSED = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError, ssl.SSLEOFError)
 
 
 class ApiTransport:
@@ -65,108 +41,118 @@ class ApiTransport:
 
     def __init__(self, access: Access, sign_in: SignIn) -> None:
         self.server: str = access.cluster["server"].rstrip("/")
-        self._access, self._sign_in = access, sign_in
-        self._lock = threading.Lock()
-        self._told = datetime.now(UTC), time.monotonic()  # the server's time, and when it was told; ours until then
-        self._pool, self._certificate = pool_for(access, shown := sign_in.credential()), shown.certificate
+        self._sign_in, self._clients = sign_in, ApiClients(access, sign_in.credential())
+        self.travel_s = 0.0  # added to every call's time, which callers choose for a server that is near
+        self._date = datetime.now(UTC), time.monotonic()  # the server's time, and when it came; ours until then
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
         """The response body. Raises ApiError for an error status, Unreachable after `within` seconds."""
-        payload = None if body is None else json.dumps(body).encode()
-        status, data = self._request(method, self._url(path, query), payload, {"Content-Type": content}, within)
-        if status >= 400:  # every refusal of the API server is a Status object with a 4xx or 5xx
-            raise _refused(status, data)
-        return data
+        pairs = [(key, value) for key, value in query.items() if value not in (None, "")]
+
+        def attempt(client: ApiClient, deadline: Deadline) -> bytes:
+            answer, data = self._request(client, method, path, pairs, body, {"Content-Type": content}, deadline)
+            if answer.status >= 400:  # every refusal of the API server is a Status object with a 4xx or 5xx
+                raise _refused(answer.status, data, answer.headers.get("Retry-After"))
+            return data
+
+        reads = method == "GET" or path.endswith("/selfsubjectaccessreviews")
+        # An eviction's 429 may be the answer of a PodDisruptionBudget, which the caller must see.
+        return self._call(attempt, within, reads=reads, waits=not (method == "POST" and path.endswith("/eviction")))
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
         """Status and body of what stands behind a proxy path; ApiError when the API server could not get there."""
         headers |= {"Content-Type": "application/json"} if body is not None else {}
-        status, data = self._request(method, self._url(path, {}), body, headers, within)
-        if status >= 400 and _is_status_object(data):
-            raise _refused(status, data)
-        return status, data
 
-    def now(self) -> datetime:
-        """The time by the API server's clock, right to a second, without asking: from its last answer."""
-        told, at = self._told
-        return told + timedelta(seconds=time.monotonic() - at)
-
-    def _url(self, path: str, query: Mapping[str, Any]) -> str:
-        wanted = {key: value for key, value in query.items() if value not in (None, "")}
-        return f"{self.server}{path}" + (f"?{urlencode(wanted)}" if wanted else "")
-
-    def open_stream(self, path: str, query: Sequence[tuple[str, str]], protocols: Sequence[str], within: float) -> Any:
-        """A WebSocket through the API server, opened within `within` seconds; ApiError when it is refused."""
-        url = f"{self.server}{path}?{urlencode(query)}"
-
-        def attempt(credential: Credential) -> Any:
-            line: Any = websocket.WebSocket()  # without types in part
-            deadline = Deadline(within)
-            try:
-                way = connect(self._pool_for(credential), url, within)
-                way.settimeout(max(_LEAST_S, deadline.left()))
-                line.connect(
-                    f"ws{url.removeprefix('http')}",  # http becomes ws, https becomes wss
-                    socket=way,
-                    header=[f"{name}: {value}" for name, value in _headers(credential).items()],
-                    subprotocols=list(protocols),
-                )
-            except websocket.WebSocketBadStatusException as error:
-                raise _refused(error.status_code, error.resp_body or b"") from error
-            except (urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException) as error:
-                raise Unreachable(0, "the API server opened no stream", f"{path}: {error}") from error
-            return line
-
-        return self._signed_in(attempt)
-
-    def _request(
-        self, method: str, url: str, body: bytes | None, headers: Mapping[str, str], within: float
-    ) -> tuple[int, bytes]:
-        def attempt(credential: Credential) -> tuple[int, bytes]:
-            deadline = Deadline(within)
-            answer = self._begin(credential, method, url, body, headers, within)
-            data = _all_of(answer, deadline)
-            if answer.status == 401 and _is_status_object(data):  # not of a pod behind the API server
+        def attempt(client: ApiClient, deadline: Deadline) -> tuple[int, bytes]:
+            answer, data = self._request(client, method, path, [], body and json.loads(body), headers, deadline)
+            if answer.status >= 400 and _is_status_object(data):
                 raise _refused(answer.status, data)
             return answer.status, data
 
-        return self._signed_in(attempt)
+        # The API server does not throttle its proxy, so a 429 is the pod's. So is an answer that is cut short.
+        return self._call(attempt, within, reads=method == "GET", waits=False, proxied=True)
 
-    def _begin(
+    def open_stream(self, path: str, query: Query, protocols: Sequence[str], within: float) -> Stream:
+        """A WebSocket through the API server, opened within `within` seconds; ApiError when it is refused."""
+
+        def attempt(client: ApiClient, deadline: Deadline) -> Stream:
+            url, headers = self._signed(client, path, query, {})
+            try:
+                opened = open_socket(client, url, _left(deadline))
+                opened.settimeout(_left(deadline))
+                return Stream(opened, url, headers, protocols)
+            except websocket.WebSocketBadStatusException as error:
+                retry_after = (error.resp_headers or {}).get("retry-after")
+                raise _refused(error.status_code, error.resp_body or b"", retry_after) from error
+            except _BROKEN as error:
+                raise Unreachable(0, "the API server opened no stream", f"{path}: {error}") from error
+
+        return self._call(attempt, within, reads=False, waits=True)
+
+    def now(self) -> datetime:
+        """The time by the API server's clock, right to a second, without asking: from its last answer."""
+        date, at = self._date
+        return date + timedelta(seconds=time.monotonic() - at)
+
+    def _call(
         self,
-        credential: Credential,
-        method: str,
-        url: str,
-        body: bytes | None,
-        headers: Mapping[str, str],
+        attempt: Callable[[ApiClient, Deadline], T],
         within: float,
-    ) -> urllib3.BaseHTTPResponse:
-        """An answer whose body is still to be read."""
-        try:
-            answer = self._pool_for(credential).request(
-                method,
-                url,
-                body=body,
-                headers={"Accept": "application/json", **headers, **_headers(credential)},
-                timeout=urllib3.Timeout(total=within),
-                preload_content=False,
-                retries=False,
-            )
-            if "Date" in answer.headers:
-                self._told = parsedate_to_datetime(answer.headers["Date"]), time.monotonic()
-            return answer
-        except (urllib3.exceptions.HTTPError, OSError) as error:
-            raise Unreachable(0, "the API server did not answer", f"{method} {url}: {error}") from error
+        *,
+        reads: bool,
+        waits: bool,
+        proxied: bool = False,
+    ) -> T:
+        """Runs `attempt`, and repeats only what has had no effect.
 
-    def _signed_in(self, attempt: Callable[[Credential], T]) -> T:
-        """Runs `attempt`, and once more after a 401 if there are newer credentials. That is safe: it had no effect."""
-        credential = self._credential()
+        That is once after a 401 if there is a newer credential, after each 429 if the call `waits` and has the time,
+        and once after a closed connection if it only `reads`. The time of a credential plugin is not counted.
+        """
+        credential, renewed = self._credential(), False
+        deadline = Deadline(within + self.travel_s)
+        while True:
+            client = self._clients.presenting(credential)
+            try:
+                return attempt(client, deadline)
+            except ApiError as error:
+                left, pause = deadline.left(), max(error.retry_after, _LEAST_PAUSE_S)
+                closed = not proxied if isinstance(error, CutShort) else _was_closed(error)
+                if error.status == 401 and not renewed and (newer := self._credential(credential)) != credential:
+                    credential, renewed, deadline = newer, True, Deadline(left)
+                elif error.status == 429 and waits and pause < left:
+                    time.sleep(pause)
+                elif closed and reads and left:
+                    reads = False
+                    client.rest_client.close()  # the other idle connections lead to the same server that has gone
+                else:
+                    raise
+
+    def _request(
+        self,
+        client: ApiClient,
+        method: str,
+        path: str,
+        query: Query,
+        body: Any,
+        headers: Mapping[str, str],
+        deadline: Deadline,
+    ) -> tuple[urllib3.BaseHTTPResponse, bytes]:
+        url, signed = self._signed(client, path, query, {"Accept": "application/json", **headers})
         try:
-            return attempt(credential)
-        except ApiError as error:
-            if error.status != 401 or (newer := self._credential(refused=credential)) == credential:
-                raise
-        return attempt(newer)
+            answer = client.call_api(method, url, signed, body, _request_timeout=_left(deadline)).response
+        except _BROKEN as error:
+            why = error.__context__ if isinstance(error, ApiException) else error  # the package wraps those of TLS
+            raise Unreachable(0, "the API server did not answer", f"{method} {url}: {why}") from error
+        if "Date" in answer.headers:
+            self._date = parsedate_to_datetime(answer.headers["Date"]), time.monotonic()
+        return answer, _all_of(answer, deadline)
+
+    def _signed(self, client: ApiClient, path: str, query: Query, headers: Json) -> tuple[str, dict[str, str]]:
+        """The URL, and the headers with the credential."""
+        request = client.param_serialize(
+            "", path, None, query, headers, auth_settings=["BearerToken"], _host=self.server
+        )
+        return request[1], request[2]
 
     def _credential(self, refused: Credential | None = None) -> Credential:
         try:
@@ -174,15 +160,13 @@ class ApiTransport:
         except Refusal as refusal:
             raise ApiError(401, "not signed in", refusal.sentence) from refusal
 
-    def _pool_for(self, credential: Credential) -> urllib3.PoolManager:
-        with self._lock:
-            if credential.certificate != self._certificate:  # a connection keeps its client certificate
-                self._pool, self._certificate = pool_for(self._access, credential), credential.certificate
-            return self._pool
+
+def _left(deadline: Deadline) -> float:
+    return max(_LEAST_S, deadline.left())
 
 
-def _headers(credential: Credential) -> dict[str, str]:
-    return {"Authorization": credential.authorization} if credential.authorization else {}
+def _was_closed(error: ApiError) -> bool:
+    return isinstance(error, Unreachable) and any(isinstance(cause, _CLOSED) for cause in chain_of(error))
 
 
 def _all_of(answer: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
@@ -206,12 +190,15 @@ def _is_status_object(data: bytes) -> bool:
     return b'"kind":"Status"' in data.replace(b" ", b"")[:200]  # the kind stands in the first bytes of such an object
 
 
-def _refused(status: int, data: bytes) -> ApiError:
+def _refused(status: int, data: bytes, retry_after: str | None = None) -> ApiError:
     try:
-        told: Json = json.loads(data)
-    except ValueError:
-        return error_for(status, "no Kubernetes answer", data[:200].decode(errors="replace").strip())
-    details = told.get("details")
+        body: Json = json.loads(data)
+    except ValueError:  # the API server throttles in plain text
+        reason = "TooManyRequests" if status == 429 else "no Kubernetes answer"
+        body = {"reason": reason, "message": data[:200].decode(errors="replace").strip() or "no text"}
+    details = body.get("details")
     listed = (details.get("causes") or []) if isinstance(details, dict) else []
-    causes = {str(one.get("reason")): str(one.get("message", "")) for one in listed}
-    return error_for(status, str(told.get("reason") or "refused"), str(told.get("message") or told), causes)
+    causes = {str(cause.get("reason")): str(cause.get("message", "")) for cause in listed}
+    error = error_for(status, str(body.get("reason") or "refused"), str(body.get("message") or body), causes)
+    error.retry_after = float(retry_after) if retry_after and retry_after.isdecimal() else 0.0
+    return error

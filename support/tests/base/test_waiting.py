@@ -8,7 +8,7 @@ import pytest
 from hamcrest import equal_to, greater_than
 
 from holdfast.base.matchers import Final, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually, throughout
+from holdfast.base.waiting import Broken, Deadline, OwnTrouble, Unknown, eventually, throughout
 
 
 class FakeClock:
@@ -171,3 +171,21 @@ def test_what_waiting_cannot_change_is_told_at_once() -> None:
     sights = iter([["a replica is missing"], ["a replica is missing", Final("fsync is off")], []])
     with pytest.raises(Broken, match=r"waiting cannot change it.*\n.*fsync is off"):
         eventually(lambda _: next(sights), without_complaints("no risk", list), 600, "Data can be lost")
+
+
+@pytest.mark.parametrize(
+    ("cause", "fails_from", "verdict"), [(OwnTrouble(), 2, Unknown), (OwnTrouble(), 28, Broken), (None, 2, Broken)]
+)
+def test_an_old_sight_breaks_no_promise_if_the_api_server_was_away_since(
+    cause: Exception | None, fails_from: float, verdict: type[Exception]
+) -> None:
+    clock = FakeClock()
+    began = clock.now()
+
+    def observe(_: Deadline) -> str:
+        if clock.now() - began >= fails_from:
+            raise NotYet from cause
+        return "red"
+
+    with pytest.raises(verdict):
+        eventually(observe, equal_to("green"), 30, "The light is not green", retrying=(NotYet,), clock=clock)

@@ -10,7 +10,7 @@ import ssl
 import subprocess
 import threading
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -35,6 +35,7 @@ class SmallApi:
         self.seen: list[str] = []  # one header for every request
         self.called: list[str | None] = []  # the name in each handshake
         self.body: Json = {}  # the answer to every other GET
+        self.upsets: list[Callable[[Any], object]] = []  # what the handler does instead with the next requests
         self.ahead = 0.0  # seconds by which its clock differs from this machine's
         self.command: Iterable[Frame] = [SUCCESS]  # what a command in a container answers
 
@@ -116,6 +117,9 @@ class _Handler(BaseHTTPRequestHandler):
         api: SmallApi = self.server.api  # type: ignore[attr-defined]
         shown = self.headers.get("Authorization", "")
         api.seen.append(shown)
+        if api.upsets:
+            api.upsets.pop(0)(self)
+            return False
         if shown in api.accepts:
             return True
         status, reason = (401, "Unauthorized") if shown else (403, "Forbidden")

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
@@ -38,9 +40,9 @@ def answer(seconds: float | None = None, **status: str) -> str:
     return f"cat <<'END'\n{json.dumps({'kind': 'ExecCredential', 'status': status})}\nEND"
 
 
-def an_hour_later() -> Any:
+def an_hour_later(less: float = 0.0) -> Any:
     return patch.object(
-        authentication, "time", SimpleNamespace(time=lambda: time.time() + HOUR, monotonic=time.monotonic)
+        authentication, "time", SimpleNamespace(time=lambda: time.time() + HOUR - less, monotonic=time.monotonic)
     )
 
 
@@ -55,17 +57,48 @@ def sign_in(user: dict[str, Any], **limits: float) -> SignIn:
 def test_a_program_is_asked_once_for_requests_at_the_same_time(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, "sleep 0.1", answer(120, token="good")))
     with ThreadPoolExecutor(8) as pool:
-        shown = {one.authorization for one in pool.map(lambda _: who.credential(), range(50))}
-    assert (shown, calls(tmp_path)) == ({"Bearer good"}, 1)
+        shown = {one.token for one in pool.map(lambda _: who.credential(), range(50))}
+    assert (shown, calls(tmp_path)) == ({"good"}, 1)
 
 
 def test_a_program_is_asked_again_when_its_answer_has_ended(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, answer(HOUR, token="first")))
-    assert who.credential().authorization == "Bearer first"
+    assert who.credential().token == "first"
     program(tmp_path, answer(2 * HOUR, token="second"))
-    assert who.credential().authorization == "Bearer first"
+    assert who.credential().token == "first"
     with an_hour_later():
-        assert who.credential().authorization == "Bearer second"
+        assert who.credential().token == "second"
+
+
+def renewed() -> None:
+    for thread in threading.enumerate():
+        if thread.name == authentication.RENEWAL:
+            thread.join()
+
+
+def test_no_call_waits_for_a_renewal_in_the_last_minute(tmp_path: Path) -> None:
+    who = sign_in(program(tmp_path, answer(HOUR, token="first")))
+    who.credential()
+    os.mkfifo(gate := tmp_path / "gate")
+    program(tmp_path, f"cat {gate}", answer(2 * HOUR, token="second"))
+    with an_hour_later(less=50):
+        assert {who.credential().token for _ in range(20)} == {"first"}
+        gate.write_text("")  # the plugin may answer
+        renewed()
+        assert (who.credential().token, calls(tmp_path)) == ("second", 2)
+
+
+@pytest.mark.parametrize("fails", [True, False], ids=["fails", "repeats itself"])
+def test_a_useless_renewal_keeps_the_token_and_is_tried_again_later(tmp_path: Path, fails: bool) -> None:
+    who = sign_in(program(tmp_path, answer(HOUR, token="first")))
+    who.credential()
+    if fails:
+        program(tmp_path, "exit 1")
+    for left, asked in [(200, 1), (50, 2), (45, 2), (20, 3)]:
+        with an_hour_later(less=left):
+            assert who.credential().token == "first"
+            renewed()
+        assert calls(tmp_path) == asked
 
 
 def test_after_a_refusal_the_program_is_asked_and_the_request_made_again(tmp_path: Path) -> None:
@@ -146,11 +179,11 @@ def test_a_token_file_is_read_again_when_it_is_renewed(tmp_path: Path) -> None:
     file = tmp_path / "token"
     file.write_text("first\n")
     who = sign_in({"tokenFile": str(file)})
-    assert who.credential().authorization == "Bearer first"
+    assert who.credential().token == "first"
     file.write_text("second\n")
-    assert who.credential().authorization == "Bearer second"
+    assert who.credential().token == "second"
     file.write_text("")  # it is being written
-    assert who.credential().authorization == "Bearer second"
+    assert who.credential().token == "second"
 
 
 @pytest.mark.parametrize(
@@ -162,8 +195,11 @@ def test_a_token_file_is_read_again_when_it_is_renewed(tmp_path: Path) -> None:
         ({"auth-provider": {"name": "oidc", "config": {"id-token": "good"}}}, "Bearer good"),
     ],
 )
-def test_what_stands_in_the_kubeconfig_is_shown(user: dict[str, Any], shown: str) -> None:
-    assert sign_in(user).credential().authorization == shown
+def test_what_stands_in_the_kubeconfig_is_shown(user: dict[str, Any], shown: str, tmp_path: Path) -> None:
+    with small_api() as api:
+        api.accepts = {shown}
+        Cluster.connect(api.write_kubeconfig(tmp_path, user), None)
+    assert api.seen == [shown]
 
 
 @pytest.mark.parametrize(

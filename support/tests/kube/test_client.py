@@ -157,10 +157,9 @@ def test_a_pod_is_asked_for_as_maintenance_does_it() -> None:
 
 
 _JUDGING = [
-    *(
-        f"holdfast/{name}"
-        for name in ["scenario", "stores", "web", "workloads", "autoscaler", "quota", "configuration", "calls"]
-    ),
+    "holdfast/scenario",
+    "holdfast/stores",
+    "holdfast/verdicts",
     "holdfast/checks",
     "holdfast/faults",
     *(str(one.relative_to(project_dir() / "support")) for one in sorted(examples_dir().glob("*/binding"))),

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import base64
+import os
 import socket
 import socketserver
+import ssl
+import tempfile
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -12,13 +16,19 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import urllib3
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.kube import Cluster
+from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.causes import START_ONE
 from support.tests.fakes.small_api import SUCCESS, SmallApi, make_certificate, small_api
 
 GOOD = {"token": "good"}
+NAMED = {"tls-server-name": "localhost"}
 
 
 @pytest.fixture(scope="module")
@@ -132,6 +142,68 @@ def test_another_authority_is_the_cause(api: SmallApi, tmp_path: Path) -> None:
     told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(other)}))
     assert "is not from the authority that is expected" in told.sentence
     assert told.exit_code == ExitCode.NO_PLATFORM
+
+
+def test_an_authority_without_key_identifiers_is_trusted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """As those of older EKS and GKE clusters, which the default of Python 3.13 refuses."""
+
+    def as_on_python_313(*words: Any, make: Any = urllib3.util.create_urllib3_context, **named: Any) -> ssl.SSLContext:
+        context: ssl.SSLContext = make(*words, **named)
+        context.verify_flags |= ssl.VERIFY_X509_STRICT
+        return context
+
+    for module in (urllib3.util, urllib3.connection):
+        monkeypatch.setattr(module, "create_urllib3_context", as_on_python_313)
+    key = ec.generate_private_key(ec.SECP256R1())
+
+    def issued(name: str, extension: x509.ExtensionType) -> bytes:
+        issuer, subject = (x509.Name.from_rfc4514_string(f"CN={each}") for each in ("authority", name))
+        begin, end = datetime(2020, 1, 1), datetime(2120, 1, 1)
+        builder = x509.CertificateBuilder(issuer, subject, key.public_key(), x509.random_serial_number(), begin, end)
+        return builder.add_extension(extension, critical=False).sign(key, SHA256()).public_bytes(Encoding.PEM)
+
+    (authority := tmp_path / "ca").write_bytes(issued("authority", x509.BasicConstraints(True, None)))
+    served = issued("server", x509.SubjectAlternativeName([x509.DNSName("localhost")]))
+    (server := tmp_path / "crt").write_bytes(
+        served + key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    )
+    with small_api(server) as api:
+        trust = {"certificate-authority": str(authority), "tls-server-name": "localhost"}
+        cluster = Cluster.connect(api.write_kubeconfig(tmp_path, GOOD, **trust), None)
+        assert cluster.exec("shop", "pod", ["tell"]).code == 0
+
+
+def test_a_private_key_is_left_in_no_file(certificate: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (folder := tmp_path / "temporary").mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", str(folder))
+    data = base64.b64encode(certificate.read_bytes()).decode()
+    with small_api(certificate, clients=certificate) as api:
+        user, trust = {"client-certificate-data": data, "client-key-data": data}, {"certificate-authority-data": data}
+        for _ in range(2):
+            cluster = Cluster.connect(api.write_kubeconfig(tmp_path, user, **trust, **NAMED), None)
+            assert (list(folder.iterdir()), cluster.exec("shop", "pod", ["tell"]).code) == ([], 0)
+
+
+def test_a_rotated_client_certificate_is_read_again(certificate: Path, tmp_path: Path) -> None:
+    client = make_certificate(tmp_path, "client")
+    with small_api(certificate, clients=client) as api:
+        user, trust = (
+            {"client-certificate": client.name, "client-key": client.name},
+            {"certificate-authority": str(certificate)},
+        )
+        cluster = Cluster.connect(api.write_kubeconfig(tmp_path, user, **trust, **NAMED), None)
+        client.write_text("")  # it is being written
+        os.utime(client, (1, 1))
+        cluster.list("pods", "shop")
+        make_certificate(tmp_path, "client")
+        with pytest.raises(Unreachable):  # the server knows the first one only
+            cluster.list("pods", "shop")
+
+
+def test_the_password_of_a_proxy_is_in_no_refusal(api: SmallApi, tmp_path: Path) -> None:
+    told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"proxy-url": "http://ann:hunter22@localhost:port"}))
+    assert "cannot be used" in told.sentence
+    assert "hunter22" not in told.sentence
 
 
 def test_another_name_is_the_cause(api: SmallApi, certificate: Path, tmp_path: Path) -> None:

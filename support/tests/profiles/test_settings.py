@@ -45,10 +45,10 @@ def test_customers_come_less_often_to_a_slow_machine(patience: str, usual: float
     assert settings_from({"HOLDFAST_PATIENCE": patience}).pace(usual) == pace
 
 
-def test_patience_scales_every_limit_but_the_promised_refusal() -> None:
+def test_patience_scales_every_limit() -> None:
     usual, patient = Limits(), Limits().scaled(3)
     assert patient.warm_up == 3 * usual.warm_up
-    assert patient.connect == usual.connect
+    assert patient.connect == 3 * usual.connect
 
 
 def test_the_shipped_profiles_can_be_read() -> None:

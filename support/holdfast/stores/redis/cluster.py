@@ -10,7 +10,7 @@ from typing import Any, cast
 
 from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
@@ -139,6 +139,8 @@ class Redis(Answering, Store):
         try:
             process = self.process_at(f"{way}.{self.system.namespace}", through.port)
         except (ObserverError, RespError) as error:
+            if is_own_trouble(error):
+                raise
             way_in.demand_access(behind, str(error))
             if not (isinstance(error, RespError) and _NOT_PASSED_ON.search(str(error))):
                 return "", [f"no server answers through {through.word}: {error}"]

@@ -1,0 +1,140 @@
+"""A far, busy or replaced API server is waited for, and nothing that may have had an effect is done twice."""
+
+import subprocess
+import sys
+import time
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import is_own_trouble
+from holdfast.kube import ApiError, Cluster, Unreachable, connecting, transport
+from holdfast.kube.errors import CutShort
+from support.tests.fakes.small_api import small_api
+
+CALLS = {
+    "get": lambda cluster: cluster.get("pods", "db-0", "shop"),
+    "logs": lambda cluster: cluster.logs("shop", "db-0"),
+    "review": lambda cluster: cluster.allowed("get", "pods"),
+    "create": lambda cluster: cluster.create("pods", {}, "shop"),
+    "evict": lambda cluster: cluster.evict("db-0", "shop"),
+    "exec": lambda cluster: cluster.exec("shop", "db-0", ["true"]),
+    "proxied GET": lambda cluster: cluster.proxy("shop", "db-0", 80, "GET", "/"),
+    "proxied POST": lambda cluster: cluster.proxy("shop", "db-0", 80, "POST", "/", {}),
+}
+
+
+def answering(status, *headers):
+    head = "\r\n".join([f"HTTP/1.1 {status} Upset", *headers, "Content-Length: 5", "", ""])
+    return lambda handler: handler.wfile.write(f"{head}later".encode())
+
+
+def closing(handler):
+    handler.close_connection = True
+
+
+def cutting(handler):
+    handler.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{")
+    closing(handler)
+
+
+@pytest.fixture(scope="module")
+def server():
+    with small_api() as served:
+        yield served
+
+
+@pytest.fixture
+def api(server):
+    server.upsets.clear()
+    return server
+
+
+@pytest.fixture
+def kubeconfig(api, tmp_path):
+    return api.write_kubeconfig(tmp_path, {"token": "good"})
+
+
+@pytest.fixture
+def cluster(api, kubeconfig):
+    connected = Cluster.connect(kubeconfig, None)
+    api.seen.clear()
+    return connected
+
+
+@pytest.fixture
+def pauses(monkeypatch):
+    asked = []
+    monkeypatch.setattr(transport, "time", SimpleNamespace(sleep=asked.append, monotonic=time.monotonic))
+    return asked
+
+
+@pytest.mark.parametrize("call", ["get", "logs", "review", "create", "exec"])
+def test_a_throttled_call_is_repeated_when_the_server_says(api, cluster, pauses, call):
+    api.upsets += [answering(429, "Retry-After: 2"), answering(429)]
+    CALLS[call](cluster)
+    assert (pauses, len(api.seen)) == ([2, 1], 3)
+
+
+@pytest.mark.parametrize(("call", "after"), [("evict", 1), ("get", 600)])
+def test_an_evictions_429_and_one_beyond_the_deadline_are_raised(api, cluster, pauses, call, after):
+    api.upsets += [answering(429, f"Retry-After: {after}")]
+    with pytest.raises(ApiError, match=r"TooManyRequests \(429\): later") as raised:
+        CALLS[call](cluster)
+    assert (pauses, len(api.seen), is_own_trouble(raised.value)) == ([], 1, True)
+
+
+@pytest.mark.parametrize("status", [429, 503, 302])
+def test_what_a_pod_answers_is_neither_repeated_nor_followed(api, cluster, status):
+    api.upsets += [answering(status, "Retry-After: 1", "Location: /version")]
+    assert (CALLS["proxied GET"](cluster), len(api.seen)) == ((status, b"later"), 1)
+
+
+@pytest.mark.parametrize(
+    ("call", "upset"), [("get", closing), ("logs", cutting), ("review", closing), ("proxied GET", closing)]
+)
+def test_a_read_is_repeated_once_on_a_closed_connection(api, cluster, call, upset):
+    api.upsets += [upset]
+    CALLS[call](cluster)
+    api.upsets += [upset, upset]
+    with pytest.raises(Unreachable):
+        CALLS[call](cluster)
+    assert len(api.seen) == 4
+
+
+@pytest.mark.parametrize("upset", [closing, cutting])
+@pytest.mark.parametrize("call", ["create", "evict", "exec", "proxied POST"])
+def test_a_write_that_may_have_been_applied_is_not_repeated(api, cluster, call, upset):
+    api.upsets += [upset]
+    with pytest.raises(ApiError):
+        CALLS[call](cluster)
+    assert len(api.seen) == 1
+
+
+def test_a_pods_answer_that_is_cut_short_is_raised(api, cluster):
+    api.upsets += [cutting]
+    with pytest.raises(CutShort):
+        CALLS["proxied GET"](cluster)
+
+
+def test_a_server_that_throttles_the_first_call_is_called_busy(api, kubeconfig):
+    api.upsets += [answering(429, "Retry-After: 600")]
+    with pytest.raises(Refusal, match=r"is too busy.*HOLDFAST_PATIENCE"):
+        Cluster.connect(kubeconfig, None)
+
+
+def test_a_far_server_is_announced_and_its_distance_added_to_each_call(api, kubeconfig, monkeypatch, capfd):
+    def late(seconds):
+        return lambda handler: time.sleep(seconds) or handler._answer(200, {})
+
+    monkeypatch.setattr(connecting, "_ANNOUNCE_AFTER_S", 0.0)
+    api.upsets += [late(1.0), late(0.02)]
+    cluster = Cluster.connect(kubeconfig, None)
+    assert f"waiting up to 15 s for the API server at {api.url}" in capfd.readouterr().err
+    assert cluster.proxy("shop", "db-0", 80, "GET", "/", within=0.001) == (200, b"{}")
+
+
+def test_the_package_is_not_imported_before_a_cluster_is_needed():
+    code = "import sys, holdfast.kube, holdfast.kube.quantities; print('kubernetes' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True).stdout == "False\n"
