@@ -13,6 +13,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import package_dir
 
 T = TypeVar("T")
+_GROUPS = "holdfast."  # how the names of all our entry point groups begin
 
 
 class Plugins(Mapping[str, T]):
@@ -67,3 +68,11 @@ class Plugins(Mapping[str, T]):
 
     def __len__(self) -> int:
         return len(self._points)
+
+
+def installed_points() -> list[EntryPoint]:
+    """The entry points of every installed plugin, in all our groups."""
+    points = entry_points()
+    return [
+        point for group in sorted(points.groups) if group.startswith(_GROUPS) for point in points.select(group=group)
+    ]

@@ -23,7 +23,8 @@ _HERE = Path(__file__).parent
 ROLE_NAME = "holdfast-janitor"
 _POLL_FAILED = "could not look: "  # as the agent logs it
 _PACKAGES = ("websocket-client",)  # runs commands in containers
-WORKLOAD = OwnWorkload("deployments", "janitor", _HERE / "manifests/janitor.yaml", _HERE / "janitor_agent", _PACKAGES)
+_CODE = sorted((_HERE / "janitor_agent").glob("*.py"))
+WORKLOAD = OwnWorkload("deployments", "janitor", _HERE / "manifests/janitor.yaml", _CODE, _PACKAGES)
 
 
 def ensure(

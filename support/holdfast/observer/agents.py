@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.observer import token
+from holdfast.observer.agent import bootstrap
+from holdfast.observer.bundle import bundle_for
 from holdfast.observer.install import NAMESPACE, OLD_OBSERVER, CannotRun, NotInstalled
 from holdfast.observer.instances import DAEMONSETS, Instance, nodes_of
 from holdfast.observer.placement import Placement
@@ -20,12 +22,9 @@ from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 
 _HERE = Path(__file__).parent
-# Pure Python: the image has the C library that the first one needs.
-_PACKAGES = ("psycopg", "typing-extensions", "h2", "hpack", "hyperframe", "python-jsonpath")
 _ROUNDS = 3  # of choosing other nodes, while all that were chosen are full
-WORKLOAD = OwnWorkload(
-    DAEMONSETS, "observer", _HERE / "manifests/observer.yaml", _HERE / "agent", _PACKAGES, "probe.py", in_mesh=True
-)
+_BOOTSTRAP = [_HERE / "agent" / name for name in bootstrap.FILES]
+WORKLOAD = OwnWorkload(DAEMONSETS, "observer", _HERE / "manifests/observer.yaml", _BOOTSTRAP, in_mesh=True)
 
 
 @dataclass(slots=True)
@@ -37,6 +36,7 @@ class Agents:
     nodes: set[str]  # those on which it has asked for one
     without: list[str]  # nodes on which it has none
     within: float
+    new: Collection[str] = ()  # nodes whose agent has begun for this run, and has only its bootstrap
 
     def extend_to(self, node: str) -> None:
         """For a node to which a pod has moved. Raises NotInstalled, ApiError."""
@@ -65,6 +65,11 @@ class Agents:
         return not self.nodes.isdisjoint(placement.fit)
 
 
+def workload_for(profiles: Collection[Profile]) -> OwnWorkload:
+    """The observer whose pods take the bundle of these profiles. Raises Refusal if a package is missing."""
+    return replace(WORKLOAD, variables={bootstrap.DIGEST_VARIABLE: bundle_for(profiles).digest})
+
+
 def demand_node(placement: Placement) -> None:
     """Raises CannotRun if the cluster has nodes, but none for an agent."""
     if placement.nodes and not placement.fit:
@@ -78,9 +83,10 @@ def install(
     cluster: Cluster, source: Source, profiles: Collection[Profile], within: float, *, hasty: bool = False
 ) -> Agents:
     """Waits until an agent is Ready wherever one is needed and can be. Raises NotInstalled, ApiError."""
-    placement, name = Placement.of(cluster, profiles), token.usable_name(cluster, WORKLOAD.name_for(source))
+    placement, workload = Placement.of(cluster, profiles), workload_for(profiles)
+    name = token.usable_name(cluster, workload.name_for(source))
     demand_node(placement)
-    with WORKLOAD.installing(cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)) as made:
+    with workload.installing(cluster, name, source, placement.hosting, prepare=partial(token.provide, cluster)) as made:
 
         def join(others: Collection[str], without: Collection[str], *, first: bool = False) -> set[str]:
             """After a wait, another run may have begun."""
@@ -101,12 +107,13 @@ def install(
         if rollout.hopeless:  # no pod stays behind that cannot run
             nodes = join(others, {*full, *rollout.hopeless})
     without = sorted({*placement.busy, *others} - {*rollout.ready})
-    return Agents(made.instance, placement, nodes, without, within)
+    return Agents(made.instance, placement, nodes, without, within, nodes - nodes_of(made.found))
 
 
 def forecast(cluster: Cluster, source: Source, profiles: Collection[Profile]) -> str:
     """On how many nodes the observer runs, and how many of them will pull its image. Raises ApiError."""
-    placement, name = Placement.of(cluster, profiles), token.usable_name(cluster, WORKLOAD.name_for(source))
+    placement = Placement.of(cluster, profiles)
+    name = token.usable_name(cluster, workload_for(profiles).name_for(source))
     found = Instance(cluster, DAEMONSETS, name).read()
     current = nodes_of(found) if found else set()
     nodes = (placement.busy & placement.fit) | placement.others(current)

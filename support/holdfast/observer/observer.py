@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import math
 import secrets
 import time
 from collections.abc import Collection, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Any
@@ -20,6 +20,8 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, CutShort
 from holdfast.kube.workloads import is_ready
 from holdfast.observer import agents, token
+from holdfast.observer.agent.bootstrap import CANNOT_LOAD, NEEDS_BUNDLE
+from holdfast.observer.bundle import BundleRejected, bundle_for, requirements_of
 from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, NotInstalled
 from holdfast.observer.placement import CONTROL_PLANE
@@ -35,6 +37,9 @@ _PORT = 8088
 _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
 _LATELY_S = 1.0  # seconds for which an agent counts as ready: Kubernetes itself knows it no sooner
 _PROXY_S = 3.0  # seconds for a first answer through the pod proxy; a firewall drops the packets
+_BUNDLE_S = 120.0  # seconds for a piece of the bundle; with the last one a node that may be starved imports it all
+_SENT_AT_ONCE = 8  # agents that get the bundle at the same time
+_QUOTED = 800  # characters of an agent's refusal, which may end in a remedy
 
 
 class RespError(Exception):
@@ -83,24 +88,45 @@ class Observer:
         """
         self._agents = agents.install(self._cluster, source, self._profiles, within, hasty=hasty)
         self._chosen = f"{INSTANCE}={self._agents.instance.name}"
-        self._choose_way()
+        pods = self._pods()
+        try:
+            unusable = self._choose_way(pods)
+            # Now, not at its first query: that may be asked while a fault is being measured.
+            with ThreadPoolExecutor(_SENT_AT_ONCE) as pool:
+                list(pool.map(self._greet, [pods[node] for node in self._agents.new if node in pods]))
+        except BundleRejected as error:
+            raise NotInstalled(f"The suite's observer does not run. {error}") from error
+        for module, reason in unusable.items():
+            if module.rpartition(".")[0] in requirements_of(self._profiles):
+                raise NotInstalled(f"The suite's observer cannot ask the profile's stores: {reason}")
         return self._agents.without
 
     def adopt(self, pods: str) -> bool:
         """Uses the agents with these labels as they are; whether any is ready. Raises ObserverError."""
         self._chosen = pods
-        self._choose_way()
-        return bool(self._pods())
+        self._choose_way(ready := self._pods())
+        return bool(ready)
 
-    def _choose_way(self) -> None:
-        """The API server of a managed cluster often reaches only the kubelets' port, and those of webhooks."""
-        pods = self._pods()
+    def _choose_way(self, pods: Mapping[str, Json]) -> Mapping[str, str]:
+        """The API server of a managed cluster often reaches only the kubelets' port, and those of webhooks.
+
+        Returns the modules of stores that the agent cannot import, with the reasons. Raises BundleRejected.
+        """
         for node in self._in_order(pods)[:1]:
-            for forwarded in (False, True):
-                with contextlib.suppress(ObserverError):
-                    self._agent_in(pods[node], forwarded=forwarded).call("GET", "clock", None, _PROXY_S)
-                    self._forwarded = forwarded
-                    return
+            for self._forwarded in (False, True):
+                if state := self._greet(pods[node]):
+                    return dict(state.get("unusable", {}))
+        self._forwarded = False
+        return {}
+
+    def _greet(self, pod: Json) -> dict[str, Any]:
+        """The agent's state, once it has its bundle; empty if it cannot be reached. Raises BundleRejected."""
+        try:
+            return self._agent_in(pod).call("GET", "clock", None, _PROXY_S)
+        except BundleRejected:
+            raise
+        except ObserverError:
+            return {}
 
     def nodes(self) -> list[str]:
         """Nodes with a ready agent; those that no fault is likely to hit come first."""
@@ -110,7 +136,7 @@ class Observer:
         """The ready agents, in the order of `nodes`. Raises ObserverError when there is none."""
         if not (pods := self._pods()):
             raise ObserverError("no agent of the observer is ready on any node")
-        return [self._agent_in(pods[node], forwarded=self._forwarded) for node in self._in_order(pods)]
+        return [self._agent_in(pods[node]) for node in self._in_order(pods)]
 
     def ask_http(
         self,
@@ -248,16 +274,17 @@ class Observer:
         wanted = node or next(iter(self._in_order(pods)), "")
         if wanted not in pods:
             raise ObserverError(f"no agent of the observer is ready on {wanted or 'any node'}")
-        return self._agent_in(pods[wanted], forwarded=self._forwarded)
+        return self._agent_in(pods[wanted])
 
-    def _agent_in(self, pod: Json, *, forwarded: bool) -> Agent:
+    def _agent_in(self, pod: Json) -> Agent:
         name = pod["metadata"]["name"]
         if name not in self._headers:
             try:
                 self._headers[name] = token.headers_for(self._cluster, pod)
             except ApiError as error:
                 raise ObserverError(f"the observer's token cannot be read: {error}") from error
-        return Agent(self._cluster, pod["spec"]["nodeName"], name, forwarded=forwarded, headers=self._headers[name])
+        node, headers = pod["spec"]["nodeName"], self._headers[name]
+        return Agent(self._cluster, node, name, forwarded=self._forwarded, headers=headers, profiles=self._profiles)
 
     def _in_order(self, machines: Collection[str]) -> list[str]:
         """No fault hits the control plane, and faults of nodes aim at those with the profiles' pods."""
@@ -284,7 +311,7 @@ class Observer:
 
 
 class Agent:
-    """One agent, reached through the API server."""
+    """One agent, reached through the API server. One that has only its bootstrap is sent the profiles' bundle."""
 
     def __init__(
         self,
@@ -294,7 +321,9 @@ class Agent:
         *,
         forwarded: bool = False,
         headers: Mapping[str, str] | None = None,
+        profiles: Collection[Profile] = (),
     ) -> None:
+        self._profiles = profiles
         self._signed = {"headers": headers} if headers else {}
         self.node = node
         self._cluster, self._pod, self._forwarded = cluster, pod, forwarded
@@ -319,6 +348,10 @@ class Agent:
     def _send(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> bytes:
         try:
             status, answer = self._exchange(method, path, body, within)
+            if status == NEEDS_BUNDLE:  # it has executed nothing, so this is no retry
+                post = partial(self.call, "POST", "bundle", within=_BUNDLE_S)
+                bundle_for(self._profiles).send(json.loads(answer), post)
+                status, answer = self._exchange(method, path, body, within)
         except ApiError as error:
             raise ObserverError(f"the observer on {self.node} cannot be reached: {error}") from error
         if status == 401:  # its pods have read the token when they started
@@ -326,8 +359,13 @@ class Agent:
             raise ObserverError(
                 f"the observer on {self.node} refuses the token, which has changed since it began. {remedy}"
             )
+        if status == CANNOT_LOAD:
+            reason = json.loads(answer)["error"]
+            raise BundleRejected(f"It cannot start in its image ({reason}). Name another one in observer.image.")
         if status >= 300:  # the agent answers 200 and 201 only, when it could do what was asked
-            raise ObserverError(f"the observer on {self.node} answered {status}: {answer[:200].decode()}")
+            raise ObserverError(
+                f"the observer on {self.node} answered {status}: {answer.decode(errors='replace')[:_QUOTED]}"
+            )
         return answer
 
     def _exchange(self, method: str, path: str, body: dict[str, Any] | None, within: float) -> tuple[int, bytes]:

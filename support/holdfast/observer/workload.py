@@ -9,12 +9,9 @@ from __future__ import annotations
 import base64
 import contextlib
 import hashlib
-import importlib.metadata
-import io
 import json
-import zipfile
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 import yaml
@@ -24,7 +21,7 @@ from holdfast.kube import Json
 from holdfast.kube.admission import denial
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound
-from holdfast.observer import parts, presence
+from holdfast.observer import distributions, parts, presence
 from holdfast.observer.install import (
     INSTANCE,
     MANAGED,
@@ -37,7 +34,6 @@ from holdfast.observer.install import (
 from holdfast.observer.instances import DAEMONSETS, Instance, installed, stopped, users_of
 from holdfast.observer.own_pods import LIVENESS, outside_mesh
 from holdfast.profiles.observer import OWN_IMAGE, Source
-from holdfast.profiles.stores import KINDS
 
 _NAME = "THE-NAME"  # stands for the workload's name in its manifest
 _ASKED = "holdfast.dev/asked-again"
@@ -60,15 +56,15 @@ class OwnWorkload:
     kind: str  # lower-case plural: "daemonsets" or "deployments"
     role: str
     manifest: Path
-    code: Path  # a folder of Python files
-    packages: Sequence[str]  # that the code needs, by their names in the package index; they go with it
-    store_file: str = ""  # a file that each kind of store may add to the code
+    code: Sequence[Path]  # Python files
+    packages: Sequence[str] = ()  # that the code needs, by their names in the package index; they go with it
+    variables: Mapping[str, str] = field(default_factory=dict)  # for its container, beside those in the manifest
     in_mesh: bool = False  # whether its pods may get a sidecar
 
     def name_for(self, source: Source) -> str:
         """It sorts before `observer`: of two agents on a node, the client of an earlier release takes the last."""
         digest = hashlib.sha256(json.dumps([self._manifest(source, _NAME), self._code()], sort_keys=True).encode())
-        for path, content in _package_files(self.packages).items():
+        for path, content in sorted(self._package_files().items()):
             digest.update(path.encode() + content)
         return f"holdfast-{self.role}-{digest.hexdigest()[:_DIGEST_LENGTH]}"
 
@@ -157,16 +153,17 @@ class OwnWorkload:
         spec = template["spec"]
         for container in spec["containers"]:
             container |= {"image": source.image or OWN_IMAGE, **LIVENESS}
+            container["env"] += [{"name": key, "value": value} for key, value in self.variables.items()]
         if not self.in_mesh:
             template["metadata"] = outside_mesh(template["metadata"])
         spec |= source.opening() | {"securityContext": source.security(volumes=True)}
         return bodies
 
     def _code(self) -> dict[str, str]:
-        files = {file.name: file for file in sorted(self.code.glob("*.py"))}
-        if self.store_file:
-            files |= {f"{module}.py": file for module, file in KINDS.beside(self.store_file).items()}
-        return {name: file.read_text(encoding="utf-8") for name, file in files.items()}
+        return {file.name: file.read_text(encoding="utf-8") for file in self.code}
+
+    def _package_files(self) -> dict[str, bytes]:
+        return distributions.pure_files(distributions.needed(self.packages))
 
     def _objects(self, source: Source, name: str = _NAME) -> list[Json]:
         *before, workload = self._manifest(source, name)
@@ -175,8 +172,9 @@ class OwnWorkload:
             "kind": "ConfigMap",
             "metadata": {"name": name, "namespace": NAMESPACE, "labels": {**MANAGED, INSTANCE: name}},
             "data": self._code(),
-            "binaryData": {"packages.zip": base64.b64encode(_zipped(_package_files(self.packages))).decode()},
         }
+        if files := self._package_files():
+            config_map["binaryData"] = {"packages.zip": base64.b64encode(distributions.zipped(files)).decode()}
         return [*before, config_map, workload]
 
 
@@ -217,17 +215,3 @@ def _has_ready_pods(workload: Json) -> bool:
 def _merged(body: Json, change: Json) -> Json:
     inner = {key: _merged(body[key], one) for key, one in change.items() if isinstance(body.get(key), dict)}
     return body | change | inner
-
-
-def _package_files(packages: Sequence[str]) -> dict[str, bytes]:
-    files = sorted(file for name in packages for file in importlib.metadata.files(name) or ())
-    return {str(file): file.read_binary() for file in files if file.suffix == ".py" and "tests" not in file.parts}
-
-
-def _zipped(files: Mapping[str, bytes]) -> bytes:
-    """A reproducible archive for zipimport."""
-    whole = io.BytesIO()
-    with zipfile.ZipFile(whole, "w") as archive:
-        for path, content in files.items():
-            archive.writestr(zipfile.ZipInfo(path), content, zipfile.ZIP_DEFLATED)
-    return whole.getvalue()

@@ -15,7 +15,7 @@ import pytest
 
 from holdfast.kube.errors import ApiError, Forbidden, Unreachable
 from holdfast.observer import agents
-from holdfast.observer.agent.server import TOKEN_HEADER
+from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.instances import Instance
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import Placement

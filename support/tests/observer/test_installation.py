@@ -14,7 +14,7 @@ from holdfast.base.limits import Limits
 from holdfast.faults import janitor
 from holdfast.kube.errors import ApiError
 from holdfast.observer import agents, presence, rollout
-from holdfast.observer.agent.server import TOKEN_HEADER
+from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.install import NAMESPACE, NotInstalled
 from holdfast.observer.observer import Observer, ObserverError
 from holdfast.observer.placement import CONTROL_PLANE
@@ -218,7 +218,7 @@ def test_every_call_carries_a_token_that_no_workload_or_log_shows(api: Nodes, la
     kept = api.all(kind)[f"{next(iter(api.all('daemonsets')))}-token"]["data"]["token"]
     token = base64.b64decode(kept).decode() if kind == "secrets" else kept
     assert len(token) >= 32
-    assert [headers for _, headers in api.posts] == [{TOKEN_HEADER: token}]
+    assert [headers for _, headers in api.posts] == [{TOKEN_HEADER: token}] * 4  # the way, and three new agents
     assert token not in json.dumps([api.all("daemonsets"), api.calls, cluster.mutations, [one[0] for one in api.posts]])
 
 

@@ -4,20 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import subprocess
 from pathlib import Path
 
-from ref_testing import PYTHON
-
 from holdfast.faults import janitor
-from holdfast.observer import agents
-from holdfast.observer.workload import OwnWorkload
 from holdfast.profiles.observer import Source
 from support.tests.fakes.observers_fakes import played
+from support.tests.observer.pod import output_in_pod, output_with, unpacked
 
 SIGN_IN = """
 import asyncio, sys, psycopg
-from observer_agent.sql import Account, Connection, Late
+from holdfast.observer.agent.sql import Account, Connection, Late
 
 async def story():
     connection = await Connection.open(Account("127.0.0.1", int(sys.argv[1]), "u", "p", "d"), 5, 2)
@@ -30,21 +26,6 @@ asyncio.run(story())
 """
 
 
-def alone(workload: OwnWorkload, folder: Path, *words: str) -> str:
-    """What Python writes when it has only what is mounted into the pod at `folder`."""
-    *_, config_map, _ = workload._objects(Source())
-    folder.mkdir()
-    for name, text in config_map["data"].items():
-        (folder / name).write_text(text)
-    for name, coded in config_map["binaryData"].items():
-        (folder / name).write_bytes(base64.b64decode(coded))
-    paths = {"PYTHONPATH": f"{folder.parent}:{folder / 'packages.zip'}", "PYTHONDONTWRITEBYTECODE": "1"}
-    # -S: without the packages of this machine
-    ran = subprocess.run([PYTHON, "-S", *words], env=paths, capture_output=True, text=True, check=False)
-    assert ran.returncode == 0, ran.stderr
-    return ran.stdout.strip()
-
-
 def test_the_observer_signs_in_to_a_database(tmp_path: Path) -> None:
     async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """PostgreSQL until somebody is signed in, who needs no password; then it is silent."""
@@ -55,10 +36,14 @@ def test_the_observer_signs_in_to_a_database(tmp_path: Path) -> None:
         await reader.read()
 
     async def story(port: int) -> str:
-        return await asyncio.to_thread(alone, agents.WORKLOAD, tmp_path / "observer_agent", "-c", SIGN_IN, str(port))
+        return await asyncio.to_thread(output_in_pod, tmp_path, "-c", SIGN_IN, str(port))
 
     assert played(story, talk) == "python no answer within 0.2 s"
 
 
 def test_the_janitor_finds_its_package(tmp_path: Path) -> None:
-    alone(janitor.WORKLOAD, tmp_path / "janitor_agent", "-c", "import janitor_agent.__main__")
+    *_, config_map, _ = janitor.WORKLOAD._objects(Source())
+    files = {name: text.encode() for name, text in config_map["data"].items()}
+    files["packages.zip"] = base64.b64decode(config_map["binaryData"]["packages.zip"])
+    mount = unpacked(files, tmp_path / "janitor_agent")
+    output_with(f"{tmp_path}:{mount / 'packages.zip'}", "-c", "import janitor_agent.__main__")

@@ -11,9 +11,10 @@ from typing import Any
 
 import pytest
 
+from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.agent.runs import Runs
-from holdfast.observer.agent.server import TOKEN_HEADER, Server
+from holdfast.observer.agent.server import Server
 from holdfast.observer.agent.web import exchange
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, StoreProbe, WriteProbe
 from holdfast.stores.postgres.writer import DirectProbe

@@ -89,7 +89,7 @@ def test_a_pod_that_nobody_asks_repairs_and_completes_its_job(pod: Pod) -> None:
 
 
 def run_in(cluster: FakeCluster, *words: str) -> run._Run:
-    profile = fake(web={"shop": None}, cluster=fake(namespace="shop"), entries=PARTS)
+    profile = fake(web={"shop": None}, cluster=fake(namespace="shop"), entries=PARTS, section=lambda _: {})
     return run._Run(Job(cluster.as_cluster(), "suite"), {"shop": profile}, words, {}, Path("no results"), Steps())
 
 
@@ -99,7 +99,7 @@ def test_a_run_that_breaks_nothing_builds_no_load_generator(
 ) -> None:
     monkeypatch.setattr(load_generator, "built_for", lambda *_: (cache_dir() / "vegeta", "arm64"))
     monkeypatch.setattr(archives, "packed", lambda contents: " ".join(contents).encode())
-    assert (b"vegeta" in run_in(shop(), "--tags", tag)._own("server")) == sent
+    assert (b"vegeta" in run_in(shop(), "--tags", tag)._own("server", {})) == sent
 
 
 @pytest.mark.parametrize(("owner", "waited_for"), [("StatefulSet", 1), ("Job", 0)])
@@ -144,7 +144,7 @@ class TwoPods:
 
     def ask(self, pod: str, function: str, data: bytes = b"", /, **arguments: Any) -> Any:
         if function == "facts":
-            return dict.fromkeys(["python", "platform", "server"], "")
+            return dict.fromkeys(["python", "platform", "machine", "server"], "") | {"version": "3.11.2"}
         if function == "begin":
             words, luck = arguments["words"][2:], "yes" * (pod == "second")  # after `-m behave`
             runner = PARALLEL if luck else ALONE  # a parent would outlive the death of its worker

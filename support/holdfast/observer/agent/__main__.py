@@ -1,4 +1,4 @@
-"""Starts the agent: python -m agent, settings from the environment."""
+"""Starts the bootstrap: python -m agent, settings from the environment."""
 
 from __future__ import annotations
 
@@ -9,11 +9,10 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from .runs import Runs
-from .server import Server
+from .bootstrap import DIGEST_VARIABLE, Bootstrap
 
 _LOOKUPS = 256  # concurrent DNS lookups: with DNS down each hangs for seconds, and 60 start per second
-_STACK = 256 * 1024  # bytes per thread, enough for a lookup
+_STACK = 1024 * 1024  # bytes per thread, enough for an import or a blocking client
 
 
 async def main() -> None:
@@ -24,15 +23,15 @@ async def main() -> None:
     loop = asyncio.get_running_loop()
     loop.set_default_executor(ThreadPoolExecutor(_LOOKUPS, "lookup"))
     folder = Path(os.environ.get("OBSERVER_DATA", "/var/lib/observer"))
-    runs = Runs(folder)
-    server = Server(runs, os.environ.get("NODE_NAME", ""), token)
+    server = Bootstrap(folder, os.environ[DIGEST_VARIABLE], os.environ.get("NODE_NAME", ""), token)
+    server.resume()
     listening = await server.serve(os.environ.get("OBSERVER_HOST", ""), int(os.environ.get("OBSERVER_PORT", "8088")))
     ended = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, ended.set)
     await ended.wait()
     listening.close()
-    runs.close()
+    server.close()
     os._exit(0)  # lookups that hang must not keep the process
 
 

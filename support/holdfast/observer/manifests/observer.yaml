@@ -1,5 +1,6 @@
 # One agent on each node that a profile needs, so that writers can run on either side of a cut. It stays wherever a node
-# is in trouble, asks for next to nothing, and carries no right on the cluster. Its nodes and its token are added to this.
+# is in trouble, asks for next to nothing, and carries no right on the cluster. Its nodes, its token and the digest of
+# its bundle are added to this.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -30,8 +31,7 @@ spec:
           imagePullPolicy: IfNotPresent
           command: [python3, -m, observer_agent]
           env:
-            - {name: PYTHONPATH, value: "/opt/agent:/opt/agent/observer_agent/packages.zip"}
-            - {name: PYTHONDONTWRITEBYTECODE, value: "1"}
+            - {name: PYTHONPATH, value: /opt/agent}
             - {name: OBSERVER_DATA, value: /var/lib/observer}
             - {name: OBSERVER_PORT, value: "8088"}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
@@ -48,4 +48,4 @@ spec:
             - {name: lines, mountPath: /var/lib/observer}
       volumes:
         - {name: agent, configMap: {name: THE-NAME}}
-        - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # a minute of 300 attempts per second takes 6 MB
+        - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # a minute of 300 attempts per second takes 6 MB; the bundle 10

@@ -33,6 +33,8 @@ def facts() -> dict[str, str]:
     libc = "gnu" if platform.libc_ver()[0] == "glibc" else "musl"
     return {
         "python": ".".join(platform.python_version_tuple()[:2]),
+        "version": platform.python_version(),
+        "machine": platform.machine(),
         "platform": f"{platform.machine()}-unknown-linux-{libc}",
         "server": f"https://{f'[{host}]' if ':' in host else host}:{port}",
     }

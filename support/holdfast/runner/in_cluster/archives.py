@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import tarfile
 import tempfile
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from importlib.metadata import distributions
 from pathlib import Path
 
@@ -57,10 +57,11 @@ def _add(archive: tarfile.TarFile, name: str, path: Path) -> None:
             _add(archive, f"{name}/{one.name}", one)
 
 
-def packages(python: str, platform: str) -> bytes:
+def packages(python: str, platform: str, of_plugins: Sequence[str] = ()) -> bytes:
     """Our dependencies for a Python version and platform, as uv names both. Raises Refusal BUILD_FAILED.
 
     Their versions are those of the checkout's lock file, or else those that are installed here.
+    `of_plugins`: further requirements, which are fetched without their dependencies.
     """
     uv, installed = toolchain.uv_command(), sorted({f"{one.name}=={one.version}" for one in distributions()})
 
@@ -73,10 +74,12 @@ def packages(python: str, platform: str) -> bytes:
                 run([*install, "-r", "-"], stdin=locked.stdout.encode())
             else:
                 run([*install, "-c", "-", *toolchain.requirements()], stdin="\n".join(installed).encode())
+            if of_plugins:
+                run([*install, "--no-deps", *of_plugins])
             unfinished.write_bytes(packed({PACKAGES: Path(folder)}))
 
     versions = shipped_dir() / "uv.lock" if is_checkout() else " ".join(installed)
-    target = cache_dir() / PACKAGES / f"{digest([versions, python, platform])}.tar.gz"
+    target = cache_dir() / PACKAGES / f"{digest([versions, python, platform, *of_plugins])}.tar.gz"
     try:
         build_once(target, fetch)
     except CommandFailed as failed:

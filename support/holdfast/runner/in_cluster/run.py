@@ -29,6 +29,7 @@ from holdfast.faults.lease import RunLease
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer import presence
+from holdfast.observer.distributions import PodPython
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.profiles.actions import placeholders
@@ -38,6 +39,7 @@ from holdfast.runner.equipment import IMAGE_VARIABLE, source_of_pods
 from holdfast.runner.in_cluster import archives
 from holdfast.runner.in_cluster.agent import PROJECT, RUN
 from holdfast.runner.in_cluster.job import HOME, Job, refuse_without_rights
+from holdfast.runner.in_cluster.plugins import plugin_packages
 from holdfast.runner.order import SEED_VARIABLE, chosen_tags, seed_from
 from holdfast.runner.rbac import uses_of
 from holdfast.runner.reading import selection
@@ -130,7 +132,9 @@ class _Run:
         try:
             with self.steps.step(f"sending the suite to its pod {pod}", usually_s=15):
                 facts = self.job.ask(pod, "facts")
-                for archive in (archives.packages(facts["python"], facts["platform"]), self._own(facts["server"])):
+                plugins = plugin_packages(self.profiles.values(), PodPython(facts["version"], facts["machine"]))
+                fetched = archives.packages(facts["python"], facts["platform"], plugins.to_fetch)
+                for archive in (fetched, self._own(facts["server"], plugins.files)):
                     self.job.ask(pod, "unpack", archive, size=len(archive))
                 words = ["-m", "behave", "-D", f"{DONE}={','.join(sorted(self.done))}", *map(_in_pod, self.words)]
                 words.append(f"--junit-directory={HOME}")
@@ -141,10 +145,11 @@ class _Run:
             return False
         return True
 
-    def _own(self, server: str) -> bytes:
-        """holdfast, the workspace, profiles, results and the load generator. The pod has its own credentials."""
+    def _own(self, server: str, plugins: Mapping[str, Path | str]) -> bytes:
+        """holdfast, plugins, workspace, profiles, results and the load generator. The pod has its own credentials."""
         cluster = self.job.cluster
         contents = archives.suite(PROJECT, (file for file, _ in selection.named_features(self.words)))
+        contents |= {f"{archives.PACKAGES}/{path}": content for path, content in plugins.items()}
         contents |= {
             f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()
         }

@@ -64,7 +64,7 @@ class Watched(Home):
         self.put("pods", pod, "holdfast")
 
     def proxy(self, _: str, __: str, ___: int, method: str, path: str, body: Any, within: float) -> tuple[int, bytes]:
-        asked = Server(self.runs, "one", "")._answer(f"{method} /{path}", json.dumps(body).encode())
+        asked = Server(self.runs, "one", "").answer(f"{method} /{path}", json.dumps(body).encode())
         status, _, answer = asyncio.run_coroutine_threadsafe(asked, self.loop).result(within)
         return status, answer
 

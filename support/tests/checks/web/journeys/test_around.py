@@ -12,18 +12,16 @@ from behave.parser import parse_file
 from holdfast.base.paths import project_dir
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.customer import Customer
-from holdfast.observer import agents
 from holdfast.profiles import Profile
-from holdfast.profiles.observer import Source
 from holdfast.profiles.subject import about
 from holdfast.runner.profile_trial import _try_site
 from holdfast.runner.subjects import for_every_subject, subject_of
 from support.tests.journeys.lab import API, FORMS, Lab, changed
-from support.tests.observer.test_packages import alone
+from support.tests.observer.pod import output_in_pod
 
 ASK = """
 import asyncio, json, sys
-from observer_agent import server, queries
+from holdfast.observer.agent import server, queries
 told = asyncio.run(queries.ask(json.loads(sys.argv[1])))
 print(told["step"], told["values"]["order"], told["came"])
 """
@@ -31,19 +29,14 @@ STORE = {"statefulset": "db", "account": {"secret": "a/b"}}
 
 
 @pytest.mark.parametrize("actions", [API, FORMS])
-def test_the_agent_needs_only_its_config_map(lab: Lab, tmp_path: Path, actions: dict[str, Any]) -> None:
+def test_the_agent_needs_only_its_bundle(lab: Lab, tmp_path: Path, actions: dict[str, Any]) -> None:
     system = lab.scenario(actions).world.installation
     customer = Customer(system, system.profile.site.actions)
     made = customer.script()
     for sentence in ("signs in", "orders 2 rings", "sees the order"):
         made.add(script.said_in(customer.actions, sentence))
     question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.told(made.steps)})
-    assert alone(agents.WORKLOAD, tmp_path / "observer_agent", "-c", ASK, question) == "-1 1"
-
-
-def test_that_config_map_leaves_room_below_the_limit_of_kubernetes() -> None:
-    *_, config_map, _ = agents.WORKLOAD._objects(Source())
-    assert len(json.dumps(config_map)) < 0.75 * 2**20
+    assert output_in_pod(tmp_path, "-c", ASK, question) == "-1 1"
 
 
 def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:

@@ -1,0 +1,65 @@
+"""The observer's pod as a process: its ConfigMap, its variables, and a Python that has no package of this machine."""
+
+from __future__ import annotations
+
+import contextlib
+import socket
+import subprocess
+import time
+from collections.abc import Collection, Iterator, Mapping
+from pathlib import Path
+
+from ref_testing import PYTHON
+
+from holdfast.observer import agents
+from holdfast.observer.bundle import bundle_for
+from holdfast.profiles import Profile
+from holdfast.profiles.observer import Source
+
+TOKEN = "key"
+
+
+def unpacked(files: Mapping[str, bytes], folder: Path) -> Path:
+    for path, content in files.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_bytes(content)
+    return folder
+
+
+def output_with(path: Path | str, *words: str) -> str:
+    """What Python prints when it has only the standard library and this path."""
+    ran = subprocess.run([PYTHON, "-S", *words], env={"PYTHONPATH": str(path)}, capture_output=True, text=True)
+    assert ran.returncode == 0, ran.stderr
+    return ran.stdout.strip()
+
+
+def output_in_pod(folder: Path, *words: str, profiles: Collection[Profile] = ()) -> str:
+    """What Python prints when it has only the observer's bundle."""
+    return output_with(unpacked(bundle_for(profiles).files, folder), *words)
+
+
+@contextlib.contextmanager
+def container(folder: Path, profiles: Collection[Profile] = ()) -> Iterator[int]:
+    """Runs the bootstrap, and gives its port. Another one in the same folder is a restart of the container."""
+    *_, config_map, daemon_set = agents.workload_for(profiles)._objects(Source())
+    spec = daemon_set["spec"]["template"]["spec"]["containers"][0]
+    unpacked({name: text.encode() for name, text in config_map["data"].items()}, folder / "mount/observer_agent")
+    (folder / "volume").mkdir(exist_ok=True)
+    with socket.create_server(("127.0.0.1", 0)) as free:
+        port = free.getsockname()[1]
+    variables = {variable["name"]: variable.get("value", "") for variable in spec["env"]}
+    variables |= {"PYTHONPATH": str(folder / "mount"), "OBSERVER_DATA": str(folder / "volume")}
+    variables |= {"OBSERVER_HOST": "127.0.0.1", "OBSERVER_PORT": str(port), "OBSERVER_TOKEN": TOKEN}
+    with subprocess.Popen([PYTHON, "-S", *spec["command"][1:]], env=variables, cwd=folder) as process:
+        try:
+            while not _listens(port):
+                assert process.poll() is None, "the bootstrap has ended"
+                time.sleep(0.02)
+            yield port
+        finally:
+            process.terminate()
+
+
+def _listens(port: int) -> bool:
+    with socket.socket() as line:
+        return line.connect_ex(("127.0.0.1", port)) == 0
