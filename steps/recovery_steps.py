@@ -92,7 +92,7 @@ def confirmed_things_are_there(context: BehaveContext) -> None:
 
 @then("the {kept:Keepsake} is still there")
 def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Compared]) -> None:
-    """Whoever has left it finds it as it was, whatever has happened to the cache."""
+    """Whoever has left it finds it as it was. Of a store's data, whatever else its kind promises is checked, too."""
     found = kept(context.world)
     expect(found, has_no_differences(), f"The {found.what} is not there any more as it was")
 

@@ -13,7 +13,7 @@ from holdfast.scenario import traffic_guard
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.world import BehaveContext
 from holdfast.stores import isolation
-from holdfast.stores.store import store_of
+from holdfast.stores.base import any_store_of
 
 
 @given("customers are {doing:Doing}")
@@ -38,7 +38,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic_guard.begin(context.world, store_of(context.world.installation, store).begin_writing())
+    traffic_guard.begin(context.world, any_store_of(context.world.installation, store).begin_writing())
 
 
 @given("a program keeps its connection to the leading {store:Member}")

@@ -1,4 +1,4 @@
-@needs.database.failover
+@needs.database.failover @needs.database.leader
 Feature: Automatic failover of any database
 
   When the leading database is lost, one of its copies takes over by itself, and

@@ -7,13 +7,13 @@ Feature: Any database is ready for the loss of its leader
 
   Rule: In normal operation one database leads, and the others can take over at any time
 
-    @DB-101 @smoke @critical @needs.database.failover
+    @DB-101 @smoke @critical @needs.database.failover @needs.database.leader
     Scenario: Every database names the same leader and copies it
       When the leader of the database is looked up
       Then there is exactly one leader
       And all others copy it
 
-    @DB-104 @smoke @critical @needs.database.failover
+    @DB-104 @smoke @critical @needs.database.failover @needs.database.leader
     Scenario: No confirmed write would be lost with the leading database
       Where this is red, nothing of the database is stopped on purpose: that could cost data.
 

@@ -9,7 +9,7 @@ from holdfast.scenario import fault_injection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.workloads import Workload, are_complete
 from holdfast.scenario.world import World
-from holdfast.stores.store import Store
+from holdfast.stores.base import BaseStore
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 
@@ -27,13 +27,13 @@ def demand_complete(world: World, name: str, limit: float) -> None:
         for part in [world.installation.application] if hung else world.installation.serving:
             _demand_instances(world, part, limit)
         return
-    if isinstance(store := world.the(Workload, name), Store):
+    if isinstance(store := world.the(Workload, name), BaseStore):
         _demand_store(world, store, limit)
     else:
         _demand_instances(world, name, limit)
 
 
-def _demand_store(world: World, store: Store, limit: float) -> None:
+def _demand_store(world: World, store: BaseStore, limit: float) -> None:
     """In the general features its pods must be ready within the same time: until then no Service leads to them."""
     if not (system := world.installation).subject:
         store.demand_complete(world, limit)

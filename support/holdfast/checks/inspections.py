@@ -13,6 +13,7 @@ from holdfast.checks.workloads import readiness, restarts
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
+from holdfast.stores.base import BaseStore, no_leader
 from holdfast.stores.leaders import Leader
 from holdfast.stores.store import Store
 
@@ -44,6 +45,8 @@ def leader_of(name: str) -> LookUp:
 
     def look_up(world: World) -> Leader:
         store = world.the(Workload, name)
+        if isinstance(store, BaseStore) and not store.entry.has_leader:
+            raise no_leader(name)
         if not isinstance(store, Store):
             raise Unknown(f"the {name} has no leader")
         return Leader(store)

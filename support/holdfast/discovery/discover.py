@@ -62,7 +62,7 @@ class Discovery:
         """A profile with everything that one can describe, as YAML with comments."""
         described = {section: [one for one in self.found if one.section == section] for section in _SECTIONS}
         where = {"namespace": self.namespace} | ({"context": self.context} if self.context else {})
-        folders = [kind.promises for key, kind in KINDS.items() if described[key]]
+        folders = [kind.promises or kind.section.noun for key, kind in KINDS.items() if described[key]]
         promises = list(dict.fromkeys([*folders, *(["web"] if described["web"] else [])]))
         lines = [
             _HEAD,

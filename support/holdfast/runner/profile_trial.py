@@ -35,7 +35,9 @@ from holdfast.runner.profile_check import Checked
 from holdfast.scenario.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
-from holdfast.stores.store import LOOK_S, store_of
+from holdfast.stores.base import any_store_of
+from holdfast.stores.led import LedStore
+from holdfast.stores.store import LOOK_S
 
 _AT_ONCE = 16  # subjects
 _BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to take ten
@@ -136,10 +138,11 @@ def _try(suite: Suite, deadline: Deadline, asked: _Asked, subject: str) -> tuple
     try:
         if subject in suite.profile.web:
             return _try_site(system)
-        store = store_of(system, suite.profile.stores[subject].noun)
+        store = any_store_of(system, suite.profile.stores[subject].noun)
         if wrong := store.try_out():
             return wrong, ""
-        asked.primaries[subject] = store.leading()
+        if isinstance(store, LedStore):
+            asked.primaries[subject] = store.leading()
         if asked.around:
             store.around = asked.around
         incomplete = (one for one in asked.findings.get(subject, ()) if one.rule in _OF_PODS)
@@ -147,7 +150,7 @@ def _try(suite: Suite, deadline: Deadline, asked: _Asked, subject: str) -> tuple
     except TROUBLE as error:
         lines = str(error).splitlines()
         return ["\n    ".join(lines[1:] if lines[0].startswith("The suite cannot get") else lines)], ""
-    return [], f"{asked.primaries[subject]} leads"
+    return [], f"{asked.primaries[subject]} leads" if subject in asked.primaries else "every member answers"
 
 
 def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:

@@ -83,6 +83,9 @@ class Traffic:
     gives_up: bool = True  # whether that verdict comes soon after the limit, before an outage's end has been seen
     given_up: Deadline | None = None  # set when it did so: what is left of that watch, for later steps
     proxied: Collection[str] = ()  # probes whose way has a proxy, of whose settings a recovery budget knows nothing
+    more_writers: Sequence[str] = ()  # probes whose writes are read back, while no downtime is judged by them
+    consumers: Sequence[str] = ()  # probes that report deliveries and acknowledgements
+    drained: dict[str, list[StoredRow] | None] = field(default_factory=dict)  # by place; None: the drain broke off
     _allowed: tuple[float, bool] = (0.0, False)  # what the observer was last told
 
     # Hooks for a system's own traffic.
@@ -141,7 +144,7 @@ class Traffic:
     @property
     def writers(self) -> Sequence[str]:
         """Every probe whose confirmed writes are read back, the leading one first."""
-        return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY)))
+        return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY, *self.more_writers)))
 
     @property
     def judged_probes(self) -> Sequence[str]:

@@ -6,7 +6,7 @@ import contextlib
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal
+from typing import Any, Literal, cast
 
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -16,17 +16,19 @@ from holdfast.faults.base import Injection
 from holdfast.findings.finding import Stops, fixes
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError
-from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.profiles.stores import CACHE, DATABASE, member_of
 from holdfast.report.charts import load_meanwhile
 from holdfast.scenario import safety
 from holdfast.scenario.cordons import refuse_cordoned
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.incident import Figure, Incident, Judged, incident_of, judge_after_end, keeps_the_promise
+from holdfast.scenario.safety import LOOK_S
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
+from holdfast.stores.base import any_store_of
 from holdfast.stores.leaders import demand_one_leader_under_traffic, nothing_stopped, refuse_loss
-from holdfast.stores.store import LOOK_S, Leadership, Store, store_of
+from holdfast.stores.led import Leadership, LedStore, store_of
 from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import HOLD_S, Moment
@@ -49,9 +51,10 @@ class Failover(Incident):
     remaining: Pod | None = field(default=None, kw_only=True)  # the replica that stays when another one is lost
     once: bool = field(default=False, kw_only=True)  # whether the primary was lost once, so that one follows it
     planned: bool = field(default=False, kw_only=True)  # whether it was asked to hand over
+    partition: str = field(default="", kw_only=True)  # the one that `leader` led, where each has a leader of its own
 
     @property
-    def store(self) -> Store:
+    def store(self) -> LedStore:
         return store_of(self.system, self.noun)
 
     @property
@@ -126,6 +129,10 @@ class Failover(Incident):
         del node
         return []
 
+    def confirmed_after(self) -> list[Attempt]:
+        """Only those of its partition, where each has a leader of its own."""
+        return [write for write in Incident.confirmed_after(self) if self.partition in ("", write.key)]
+
     def taken_over(self) -> list[Attempt]:
         """The writes that were confirmed in a later term, earliest first."""
         later = [one for one in self.confirmed_after() if term_of(one) > self.term]
@@ -134,6 +141,7 @@ class Failover(Incident):
     def succeeded(self) -> float:
         """When a member first confirmed a write that had confirmed none before the fault; infinite until then."""
         found = [one for one in self.traffic.run.attempts() if one.ok and one.answered_by]
+        found = [write for write in found if self.partition in ("", write.key)]
         former = {one.answered_by for one in found if one.end < self.fault}
         return min((one.end for one in found if one.answered_by not in former), default=math.inf)
 
@@ -209,12 +217,18 @@ def term_of(attempt: Attempt) -> int:
 
 
 def begin(world: World, noun: str) -> Failover:
+    """`begin_any` for a fault that is aimed by role. Raises Skipped when the store has no leader."""
+    store_of(world.installation, noun)
+    return cast(Failover, begin_any(world, noun))
+
+
+def begin_any(world: World, noun: str) -> Incident:
     """Before the fault, with enough writes confirmed. Raises Refusal when confirmed data could be lost.
 
     Raises Broken while the failover is paused, since nothing would even restart what has crashed; and when the primary
     is disputed, since the fault might hit the wrong member.
     """
-    store = store_of(world.installation, noun)
+    store = any_store_of(world.installation, noun)
     refuse_cordoned(world.installation)
     if blocked := safety.stopping(world, store, Stops.FAULTS):
         told = f"Seen:      {'; '.join(blocked)}\nRemedy:    {' '.join(fixes(blocked))}"
@@ -223,7 +237,8 @@ def begin(world: World, noun: str) -> Failover:
     if (traffic := world.find_traffic()) and traffic.dense:  # cheap enough to warm up during the checks
         traffic.hurry()
         load_meanwhile()
-    if store.labelled and not injector(world).struck:  # after an earlier fault a member may rightly be silent
+    # After an earlier fault a member may rightly be silent.
+    if isinstance(store, LedStore) and store.labelled and not injector(world).struck:
         demand_one_leader_under_traffic(world, store)
     warm_up(world)
     return store.incident(world)
@@ -231,7 +246,8 @@ def begin(world: World, noun: str) -> Failover:
 
 def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
     """Raises Broken unless another member is primary `limit` s after the fault; without a limit, once writes resume."""
-    incident, reason = Failover.of(world), f"No other {MEMBERS[noun]} took over"
+    store_of(world.installation, noun)  # a store without a leader is skipped
+    incident, reason = Failover.of(world), f"No other {member_of(noun)} took over"
     if incident.noun != noun:
         raise Unknown(f"the fault has hit the {incident.noun}, not the {noun}")
     incident.demand_promotion(limit, reason if limit is None else f"{reason} within {limit:g} s")

@@ -8,11 +8,12 @@ from dataclasses import dataclass
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
+from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.world import World
-from holdfast.stores.failover import MEMBERS, Failover
+from holdfast.stores.failover import Failover
 from holdfast.stores.store import store_of
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment
@@ -70,10 +71,10 @@ def demand_stopped(world: World, noun: str, limit: float) -> None:
     attempts = [one for one in traffic.attempts(beside.probe) if incident.in_effect <= one.start and one.end < over]
     seen = Confirmations(attempts, Moment(incident.fault, incident.in_effect), beside.causes)
     attach_table("On the side of the cut-off leader", ["figure", "value"], [(beside.leader, str(seen))])
-    expect(seen, end_within(limit), f"The {MEMBERS[noun]} that was cut off still confirmed data after {limit:g} s")
+    expect(seen, end_within(limit), f"The {member_of(noun)} that was cut off still confirmed data after {limit:g} s")
     if seen.last and beside.probe not in traffic.writers:  # else the ledger tells what has become of them
         count, last = sum(one.ok for one in attempts), seen.last.end - incident.fault
-        alone = f"The {MEMBERS[noun]} that was cut off confirmed {count} more writes, the last after {last:.1f} s."
+        alone = f"The {member_of(noun)} that was cut off confirmed {count} more writes, the last after {last:.1f} s."
         attach_caveat(f"{alone} They are lost if another one has taken over.")
 
 

@@ -16,8 +16,10 @@ from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import safety
 from holdfast.scenario.fault_injection import nothing_stopped as nothing_stopped
+from holdfast.scenario.safety import LOOK_S
 from holdfast.scenario.world import World
-from holdfast.stores.store import LOOK_S, Leadership, Store
+from holdfast.stores.base import BaseStore
+from holdfast.stores.led import Leadership, LedStore
 
 _SILENT = "time is over"  # as the observer reports a timeout
 _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
@@ -27,14 +29,14 @@ _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labe
 class Leader:
     """The store whose primary was looked up; it is queried again if the primary has just changed."""
 
-    store: Store
+    store: LedStore
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
     return without_complaints("one primary that every source names", lambda seen: seen.disputes)
 
 
-def demand_one_leader(world: World, store: Store) -> None:
+def demand_one_leader(world: World, store: LedStore) -> None:
     """Raises AssertionError unless all sources soon name one primary, and keep doing so where pod labels mark it."""
     limits = world.suite.limits
     lasting = limits.steady if store.labelled else 0.0
@@ -46,7 +48,7 @@ def demand_one_leader(world: World, store: Store) -> None:
     world.eventually(store.leadership, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
 
 
-def demand_one_leader_under_traffic(world: World, store: Store) -> None:
+def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
     """The same, but raises Unknown when a member answers in time only without the scenario's traffic."""
     try:
         demand_one_leader(world, store)
@@ -77,7 +79,7 @@ def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
     return without_complaints("nothing confirmed that the leader alone has", lambda risks: risks)
 
 
-def demand_safe_settings(world: World, store: Store) -> None:
+def demand_safe_settings(world: World, store: BaseStore) -> None:
     """Raises Broken when confirmed data could go with the primary. All other findings are told beside the verdict."""
 
     def look(deadline: Deadline) -> Sequence[str]:
@@ -95,7 +97,7 @@ def demand_safe_settings(world: World, store: Store) -> None:
         attach_caveat(f"The {store.name}: {first.line}. So {stop.value}.")
 
 
-def _tell_findings(store: Store) -> list[Finding]:
+def _tell_findings(store: BaseStore) -> list[Finding]:
     """All of them, which go into the report. That they cannot be read changes no verdict."""
     try:
         found = [*store.system.parts.state(store.name).findings(), *store.findings(Deadline(LOOK_S))]
@@ -108,7 +110,7 @@ def _tell_findings(store: Store) -> list[Finding]:
     return found
 
 
-def refuse_loss(world: World, store: Store, more: Callable[[], Sequence[str]] = tuple) -> None:
+def refuse_loss(world: World, store: BaseStore, more: Callable[[], Sequence[str]] = tuple) -> None:
     """Raises Refusal when confirmed data could go with the primary, or for `more` reasons, unless that is allowed."""
     allowed = world.installation.profile.allow.data_loss
     found = as_findings(() if allowed else more(), rules.UNSAFE_SETTING) or safety.stopping(world, store, Stops.PRIMARY)

@@ -1,40 +1,35 @@
-"""Reads the ledger back: the confirmed writes against what every member of a store has stored."""
+"""Reads a store's writes back from its places, and has its checkers judge them against the history."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import replace
 from functools import partial
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown, eventually
+from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.clients.sql import QuestionFailed
 from holdfast.profiles.stores import DATABASE
+from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import lost_writes
 from holdfast.scenario.comparison import Compared
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import World
+from holdfast.stores.base import BaseStore, ReadPlace, any_store_of
 from holdfast.stores.failover import Failover
-from holdfast.stores.store import Store, store_of
+from holdfast.stores.led import LedStore
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare
+from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
+from holdfast.verdicts.history import Checker, History, Reading, Seen
+from holdfast.verdicts.history import ReadBack as ReadBack
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
+from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.verdict import NEEDED
 
 _WHOLE_S = 120.0  # seconds in which a former primary is promised to be back
-
-
-@dataclass(frozen=True, slots=True)
-class ReadBack:
-    """The ledger at several places."""
-
-    verdicts: Sequence[LedgerVerdict]
-    damage: Sequence[str] = ()  # what is wrong with the stored data itself
-
-    def __str__(self) -> str:
-        return "; ".join(map(str, self.verdicts)) or "read nowhere"
 
 
 def confirmed(noun: str) -> str:
@@ -43,21 +38,24 @@ def confirmed(noun: str) -> str:
 
 
 def read_at_leader(incident: Incident) -> ReadBack:
-    """The ledger as the database's primary has it, as soon as enough was confirmed after the last failure."""
-    store = store_of(incident.system, DATABASE)
-    return _read(incident, [("the leader", lambda: store.stored(store.leading_pod(), incident.traffic))])
+    """The ledger as the primary has it, or the store's own places, once enough was confirmed after the last failure."""
+    noun = incident.noun if isinstance(incident, Failover) else DATABASE
+    store = any_store_of(incident.system, noun)
+    if store.read_places(incident.traffic):
+        return read_everywhere(incident, noun)
+    return _read(incident, [ReadPlace("the leader", lambda: store.stored(store.leading_pod(), incident.traffic))])
 
 
 def read_at(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
     """The confirmed writes against what the system itself lists at one place, once enough were confirmed."""
-    return _read(incident, [(place, rows)], (incident.traffic.leading, INSTANCES))
+    return _read(incident, [ReadPlace(place, rows)], (incident.traffic.leading, INSTANCES))
 
 
 def read_stored(incident: Incident) -> ReadBack:
     """The ledger on every member, and as the system itself lists it; and whether the stored data is sound."""
     read, listed = read_everywhere(incident), _listed(incident.traffic)
     own = [] if listed is None else read_at(incident, "the customers' own list", lambda: listed).verdicts
-    return ReadBack([*read.verdicts, *own], incident.system.damage())
+    return replace(read, verdicts=[*read.verdicts, *own], damage=incident.system.damage())
 
 
 def _listed(traffic: Traffic) -> Iterable[StoredRow] | None:
@@ -68,7 +66,7 @@ def _listed(traffic: Traffic) -> Iterable[StoredRow] | None:
 
 
 def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
-    """The ledger on the primary, and on every replica once it has replayed the primary's writes.
+    """The ledger at the store's own places, or else on every member once it has caught up.
 
     Pods of a lost node may be evicted just when it is back: a terminating member is waited for once more, as long as
     full redundancy is promised to take. Raises Broken when it stays away.
@@ -77,7 +75,10 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     for probe in incident.traffic.must_write:
         if not any(one.start >= incident.in_effect for one in incident.traffic.attempts(probe)):
             raise Unknown(f"there were no {incident.traffic.all_titles[probe]} after the fault: nothing is known")
-    store = store_of(incident.system, noun)
+    store = any_store_of(incident.system, noun)
+    if places := store.read_places(incident.traffic):
+        store.await_rejoin(incident.world, incident.world.suite.limits.rejoin)
+        return _read(incident, [_kept(incident.traffic, place) for place in sorted(places, key=lambda at: at.drains)])
     members = store.holding
     complete: ComplaintMatcher[ReadBack] = without_complaints(
         f"the ledger of {members} members",
@@ -87,11 +88,30 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     return eventually(lambda _: _read_members(incident, store), complete, _WHOLE_S, reason, retrying=passing)
 
 
-def _read_members(incident: Incident, store: Store) -> ReadBack:
-    leader = store.leading_pod()
-    followers = [pod for pod in store.holders() if pod.uid != leader.uid]
-    store.await_caught_up(incident.world, leader, followers)
-    return _read(incident, [(pod.name, partial(store.stored, pod, incident.traffic)) for pod in (leader, *followers)])
+def _read_members(incident: Incident, store: BaseStore) -> ReadBack:
+    pods = store.caught_up_members(incident.world)
+    return _read(incident, [ReadPlace(pod.name, partial(store.stored, pod, incident.traffic)) for pod in pods])
+
+
+def _kept(traffic: Traffic, place: ReadPlace) -> ReadPlace:
+    """Reads a place, and returns it with what was read. Raises Unknown when it cannot be read.
+
+    A drain is read once in a scenario: a second try would miss what the first has removed, and call that lost.
+    """
+    if not place.drains:
+        whatever: ComplaintMatcher[list[StoredRow]] = without_complaints("its writes", lambda _: [])
+        reason, passing = f"{place.name} cannot be read", (QuestionFailed, Unknown)
+        try:
+            rows = eventually(lambda _: list(place.read()), whatever, _WHOLE_S, reason, retrying=passing)
+        except Broken as unread:  # the store is complete again, so the trouble may be ours
+            raise Unknown(str(unread)) from unread
+        return replace(place, read=lambda: rows)
+    if place.name not in traffic.drained:
+        traffic.drained[place.name] = None
+        traffic.drained[place.name] = list(place.read())
+    if (drained := traffic.drained[place.name]) is None:
+        raise Unknown(f"draining {place.name} broke off, and what it had removed until then is not known")
+    return replace(place, read=lambda: drained)
 
 
 def keeps_every_confirmed_write(
@@ -101,46 +121,54 @@ def keeps_every_confirmed_write(
     needed_after: int = NEEDED,
     what: str = "writes",
     place_lost: Callable[[Sequence[LedgerVerdict]], Sequence[str]] = lambda _: (),
+    checkers: Sequence[Checker] = EXACTLY_ONCE,
 ) -> ComplaintMatcher[ReadBack]:
-    """Matches when at so many places at least nothing is lost, doubled, altered or unasked for.
+    """Matches when the checkers find nothing wrong at so many places at least.
 
     `event` ends the sentence about what is lost, `causes` begin it. Raises Unknown when too few writes were confirmed
     before or after the fault to say anything, or when the ledger was read at too few places.
     """
 
     def complaints(read: ReadBack) -> list[str]:
-        verdicts = [(one, one.judge(needed_after=needed_after)) for one in read.verdicts]
-        broken = [one for one, verdict in verdicts if verdict.kind == "broken"]
-        lost = [one for one in broken if one.lost]
+        checked = judge(read, checkers, needed_after=needed_after)
+        broken = [verdict.reason for _, verdict in checked if verdict.kind == "broken"]
         if broken or read.damage:
-            worst = [f"confirmed {what} {event}: {max(len(one.lost) for one in lost)}"] if lost else []
-            return [*causes, *worst, *place_lost(read.verdicts), *map(str, broken), *read.damage]
-        for one, verdict in verdicts:
-            if not verdict.kept:
-                raise Unknown(f"{one.place}: {verdict}")
-        if len(read.verdicts) < places:
+            lost = max((len(ledger.lost) for ledger in read.verdicts if str(ledger) in broken), default=0)
+            worst = [f"confirmed {what} {event}: {lost}", *place_lost(read.verdicts)] if lost else []
+            return [*causes, *worst, *broken, *read.damage]
+        place, verdict = checked[0]
+        if read.verdicts and not verdict.kept:
+            raise Unknown(f"{place}: {verdict}")
+        if len(read.verdicts) < max(places, 1):
             raise Unknown(f"the ledger was read at {len(read.verdicts)} places instead of {places}")
         return []
 
     return without_complaints("every confirmed write stored exactly once, as confirmed, and nothing else", complaints)
 
 
-def keeps_what_was_confirmed(incident: Incident, noun: str = DATABASE) -> ComplaintMatcher[ReadBack]:
-    """The same on every member, with this incident's wording and causes for missing writes.
+def keeps_what_was_confirmed(
+    incident: Incident, noun: str = DATABASE, checkers: Sequence[Checker] = EXACTLY_ONCE
+) -> ComplaintMatcher[ReadBack]:
+    """The same at every place of the store, with this incident's wording and causes for missing writes.
 
     An observer that was lost with its node has confirmed nothing after the fault, and need not have.
     """
-    members, needed_after = store_of(incident.system, noun).holding, 0 if incident.traffic.abandoned else NEEDED
+    store, needed_after = any_store_of(incident.system, noun), 0 if incident.traffic.abandoned else NEEDED
+    places = len(store.read_places(incident.traffic)) or store.holding
     told = (incident.missing, incident.why_missing(), needed_after, incident.traffic.written)
-    return keeps_every_confirmed_write(members, *told, partial(lost_writes.of_store, incident))
+    return keeps_every_confirmed_write(places, *told, partial(lost_writes.of_store, incident), checkers)
 
 
 def confirmed_data(world: World, noun: str = DATABASE) -> Compared:
-    """Everything that was confirmed, beside what every member has."""
-    incident = incident_of(world)
+    """Everything that was confirmed, beside what every place has, as the store's checkers judge it."""
+    incident, store = incident_of(world), any_store_of(world.installation, noun)
+    led = isinstance(store, LedStore)  # then a sentence of its own asks for one writer
+    checkers = tuple(checker for checker in store.checkers if not (led and isinstance(checker, OneWriter)))
     read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
-    found = keeps_what_was_confirmed(incident, noun).complaints(read)
-    causes = store_of(world.installation, noun).why_lost(read.verdicts) if found else ()
+    if checkers != EXACTLY_ONCE:  # the sentence does not say what else was checked
+        attach_text("What was checked", "\n".join(str(verdict) for _, verdict in judge(read, checkers)))
+    found = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
+    causes = store.why_lost(read.verdicts) if found else ()
     return Compared(confirmed(noun), [*causes, *found, *(_lost_by_way(incident, read) if found else ())])
 
 
@@ -150,18 +178,20 @@ def _lost_by_way(incident: Incident, read: ReadBack) -> list[str]:
     return [f"lost {incident.traffic.all_titles[probe]}: {lost[probe]}" for probe in ways]
 
 
-Place = tuple[str, Callable[[], Iterable[StoredRow]]]
-
-
-def _read(incident: Incident, places: Sequence[Place], probes: Sequence[str] = ()) -> ReadBack:
+def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
     traffic = incident.traffic
     incident.stop_all()
     attempts = traffic.attempts(*(probes or traffic.writers))
     attempts = list(incident.promised(attempts)) if isinstance(incident, Failover) else attempts
-    rows_at = [(place, traffic.known(rows())) for place, rows in places]
-    for _, rows in rows_at[:1]:
-        _tell_uncopied(traffic, attempts, rows)
-    return ReadBack([incident.tolerated(compare(attempts, rows, place, incident.fault)) for place, rows in rows_at])
+    if consumers := [name for name in traffic.consumers if name not in traffic.writers]:
+        attempts += traffic.attempts(*consumers)
+    readings = [Reading(place.name, traffic.known(place.read()), place.drains) for place in places]
+    for reading in readings[:1]:
+        _tell_uncopied(traffic, () if reading.drained else attempts, reading.rows)
+    # The attempts of other observers were moved to the main one's clock, with the error of both.
+    errors = [traffic.run.clock.uncertainty + other.clock.uncertainty for other in traffic.others]
+    read = ReadBack.of(History([Seen(attempts, max(errors, default=0.0))], incident.fault), readings)
+    return replace(read, verdicts=[incident.tolerated(ledger) for ledger in read.verdicts])
 
 
 def _tell_uncopied(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:

@@ -4,18 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cache
 
+from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.observer.run import ProbeRun
+from holdfast.profiles.stores import member_of
 from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.stores import ledger
 from holdfast.stores.failover import Failover, term_of
-from holdfast.stores.store import store_of
-from holdfast.stores.words import ROLES
-from holdfast.verdicts.overlap import Seen, judge_overlap, terms
+from holdfast.stores.led import store_of
+from holdfast.verdicts.history import History, Seen
+from holdfast.verdicts.overlap import OneWriter
 
 _WATCHED_S = 20.0  # seconds without a second primary once the store has settled: the length of a lease
 
@@ -29,7 +32,10 @@ class SplitBrainSigns:
 
 def look(world: World, role: str) -> SplitBrainSigns:
     """Raises Unknown when too little was seen to say anything."""
-    return SplitBrainSigns(store_of(world.installation, ROLES[role]).second_leaders(world))
+    nouns = {f"leading {member_of(noun)}": noun for noun in world.installation.profile.nouns}
+    if role not in nouns:
+        raise Unknown(f"the profile names no store with a {role}")
+    return SplitBrainSigns(store_of(world.installation, nouns[role]).second_leaders(world))
 
 
 def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
@@ -53,15 +59,20 @@ def signs(world: World) -> list[str]:
 
 def judge_one_at_a_time(incident: Failover) -> Judged:
     """Whether at any moment two members confirmed, by the member and timeline stored with each confirmation."""
+    checker = next((checker for checker in incident.store.checkers if isinstance(checker, OneWriter)), None)
+    if checker is None:
+        raise Skipped(f"the {incident.noun} does not promise that only one member confirms writes")
     incident.traffic.stop_all()
-    found = terms([_seen_by(run, incident.traffic) for run in (incident.traffic.run, *incident.traffic.others)])
-    figures = [("term", str(term)) for term in found]
+    history = History([_seen_by(run, incident.traffic) for run in (incident.traffic.run, *incident.traffic.others)])
+    terms = checker.terms(history).items()
+    figures = [(f"term of {key}" if key else "term", str(term)) for key, led in terms for term in led]
 
+    @cache
     def nothing_lost() -> bool:
         read = ledger.read_at_leader(incident)
         return bool(read.verdicts) and not any(one.lost for one in read.verdicts)
 
-    judged = Judged(judge_overlap(found, nothing_lost), incident.why_missing(), figures)
+    judged = Judged(checker.judge(history, nothing_lost), incident.why_missing(), figures)
     return judged.attach("Who confirmed when")
 
 

@@ -11,7 +11,7 @@ from holdfast.observer.plan import ProbePlan, ProbeSpec, Spec
 from holdfast.profiles.ways import Way
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.traffic import LONGEST_S, Writers
-from holdfast.stores.store import Store
+from holdfast.stores.base import BaseStore
 from holdfast.stores.way_in import WayIn
 
 FURTHER = r"way-\d+"  # the names of all probes but the leading one
@@ -23,7 +23,7 @@ class WayWriters(Writers):
     @classmethod
     def start(
         cls,
-        store: Store,
+        store: BaseStore,
         ways: Sequence[Way],
         probe: Callable[[Way, str, float], ProbeSpec],
         *,
@@ -56,7 +56,7 @@ class WayWriters(Writers):
         return {**super().all_titles, **self.titles}
 
 
-def _has_proxy(store: Store, way: Way) -> bool:
+def _has_proxy(store: BaseStore, way: Way) -> bool:
     with contextlib.suppress(ApiError):
         return bool(way.port) and "." not in way.name and WayIn(store, way.name).look().proxied
     return False

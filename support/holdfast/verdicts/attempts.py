@@ -10,6 +10,8 @@ from itertools import pairwise
 from math import inf
 from typing import Any, Literal
 
+from holdfast.observer.agent.result import Consumed
+
 Outcome = Literal["ok", "fail", "info", "uncopied", "open"]
 
 _NEIGHBOURS = 1.5  # slots between two attempts that are half a slot late and punctual
@@ -48,6 +50,9 @@ class Attempt:
     sent: float = -inf  # when its statement went out, if that is known
     slot: float = 0.0  # seconds until the next steady attempt, where the rate was lower than planned
     weight: float = 1.0  # in a slow phase, the attempts that it stands for; a share or a percentile counts it so often
+    key: str = ""  # for this and the next two, see Result
+    position: int | None = None
+    consumed: Sequence[Consumed] = ()
 
     @property
     def ok(self) -> bool:
@@ -151,6 +156,8 @@ class Journal:
         elif event == "outcome":
             self._last = max(self._last, told["end"])
             key = (told.pop("probe"), told.pop("seq"))
+            if "consumed" in told:
+                told["consumed"] = [Consumed(*fields) for fields in told["consumed"]]
             self._attempts[key] = replace(self._attempts[key], **told)
 
     def _paced(

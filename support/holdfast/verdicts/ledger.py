@@ -1,4 +1,4 @@
-"""Compares acknowledged writes with stored rows, to find lost, duplicated, altered and phantom writes."""
+"""Counts the lost, duplicated, altered and phantom writes at one place. The checkers decide which are defects."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from struct import Struct
 
 from holdfast.observer.agent.ledger_ids import checksum, read_note
 from holdfast.verdicts.attempts import Attempt, Outcome
-from holdfast.verdicts.verdict import NEEDED, Verdict
 
 _SHOWN = 5  # writes named in a message; the whole list belongs into an attachment
 
@@ -24,6 +23,7 @@ class StoredRow:
     seq: int
     checksum: str
     facts: Mapping[str, str] = field(default_factory=dict)
+    partition: str = ""  # where a place lists several partitions, each in its own order
 
     @property
     def key(self) -> Key:
@@ -50,19 +50,9 @@ class LedgerVerdict:
         """Whether nothing is lost, doubled, altered or unasked for."""
         return not (self.lost or self.phantom or self.duplicates or self.altered)
 
-    def judge(self, needed_before: int = NEEDED, needed_after: int = NEEDED) -> Verdict:
-        """Broken as soon as one write is wrong; unknown when too few were confirmed to say anything."""
-        if not self.clean:
-            return Verdict("broken", str(self))
-        after = self.confirmed - self.confirmed_before
-        if self.confirmed_before < needed_before or after < needed_after:
-            counts = f"{self.confirmed_before} of {needed_before} before, {after} of {needed_after} after the fault"
-            return Verdict("unknown", f"too few confirmed writes: {counts}")
-        return Verdict("kept", str(self))
-
     def __str__(self) -> str:
         wrong = {"lost": self.lost, "phantom": self.phantom, "duplicated": self.duplicates, "altered": self.altered}
-        parts = [f"{len(found)} {name}{_some(found)}" for name, found in wrong.items()]
+        parts = [f"{len(found)} {name}{examples(found)}" for name, found in wrong.items()]
         unknown = f"{self.unknown_stored + self.unknown_absent} unknown ({self.unknown_stored} stored)"
         return f"{self.place}: {self.confirmed} confirmed, {', '.join(parts)}, {unknown}"
 
@@ -157,10 +147,10 @@ class _Writes:
             confirmed=sum(count for (code, _, _), count in told.items() if code == _OK),
             confirmed_before=sum(count for (code, before, _), count in told.items() if code == _OK and before),
             stored=sum(map(len, seen.values())),
-            lost=_named(lost),
-            phantom=_named(phantom),
-            duplicates=_named(twice),
-            altered=_named(altered),
+            lost=named(lost),
+            phantom=named(phantom),
+            duplicates=named(twice),
+            altered=named(altered),
             unknown_stored=sum(count for (code, _, here), count in told.items() if code == _UNKNOWN and here),
             unknown_absent=sum(count for (code, _, here), count in told.items() if code == _UNKNOWN and not here),
         )
@@ -221,11 +211,13 @@ def name_of(client: str, seq: int) -> str:
     return f"{client}-{seq:06d}"
 
 
-def _named(keys: Iterable[Key]) -> list[str]:
+def named(keys: Iterable[Key]) -> list[str]:
+    """The names of these writes, in order."""
     return [name_of(client, seq) for client, seq in sorted(keys)]
 
 
-def _some(found: Sequence[str]) -> str:
+def examples(found: Sequence[str]) -> str:
+    """The first few in brackets, to follow a count; nothing when there are none."""
     if not found:
         return ""
     more = f" and {len(found) - _SHOWN} more" if len(found) > _SHOWN else ""

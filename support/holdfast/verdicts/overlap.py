@@ -1,20 +1,14 @@
-"""Split-brain detection: whether two database members acknowledged writes at the same time."""
+"""The checker for split brain: whether two members of a store confirmed writes at the same time."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.checkers import EVERYWHERE
+from holdfast.verdicts.history import Checked, Checker, History, ReadBack
+from holdfast.verdicts.history import Seen as Seen
 from holdfast.verdicts.verdict import Verdict
-
-
-@dataclass(frozen=True, slots=True)
-class Seen:
-    """Attempts of one observer on the suite's clock, right to within `uncertainty` seconds."""
-
-    attempts: Sequence[Attempt]
-    uncertainty: float
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +38,34 @@ class Overlap:
 
     def __str__(self) -> str:
         return f"{self.former} and {self.later} overlap by {max(0.0, self.lower):.3f} to {self.upper:.3f} s"
+
+
+@dataclass(frozen=True, slots=True)
+class OneWriter(Checker):
+    """One member confirms writes at a time; with `per_key`, one for each partition."""
+
+    per_key: bool = False
+
+    def check(self, read: ReadBack) -> Sequence[Checked]:
+        whole = bool(read.verdicts) and not any(ledger.lost for ledger in read.verdicts)
+        return [(EVERYWHERE, self.judge(read.history, lambda: whole))]
+
+    def terms(self, history: History) -> dict[str, list[Term]]:
+        """The terms of each partition, or all of them under an empty key."""
+        if not self.per_key:
+            return {"": terms(history.observed)}
+        keys = sorted({attempt.key for attempt in history.attempts if attempt.ok and attempt.timeline})
+        return {key: terms(_of_key(seen, key) for seen in history.observed) for key in keys or [""]}
+
+    def judge(self, history: History, nothing_lost: Callable[[], bool]) -> Verdict:
+        """The verdict about the worst partition. See `judge_overlap` for `nothing_lost`."""
+        verdicts = {key: judge_overlap(led, nothing_lost) for key, led in self.terms(history).items()}
+        key, worst = min(verdicts.items(), key=lambda item: item[1].rank)
+        return Verdict(worst.kind, f"{key}: {worst.reason}") if key else worst
+
+
+def _of_key(seen: Seen, key: str) -> Seen:
+    return Seen([attempt for attempt in seen.attempts if attempt.key == key], seen.uncertainty)
 
 
 def terms(seen: Iterable[Seen]) -> list[Term]:

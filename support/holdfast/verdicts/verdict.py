@@ -33,6 +33,11 @@ class Verdict:
     def kept(self) -> bool:
         return self.kind == "kept"
 
+    @property
+    def rank(self) -> int:
+        """Sorts the worst first: broken, then whatever is undecided, then kept."""
+        return 0 if self.kind == "broken" else 2 if self.kept else 1
+
     def __str__(self) -> str:
         return f"{self.kind}: {self.reason}"
 

@@ -12,6 +12,7 @@ from holdfast.stores.redis import shards
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.lab import SPACE, address, free_port, until, write, wrong_with
 from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
+from support.tests.verdicts.ledgers import verdict_of
 
 NODES = [address(number) for number in range(4)]  # two masters, then a replica of each
 
@@ -65,7 +66,7 @@ def test_the_writer_finds_the_master_of_its_slot_and_both_servers_are_read_back(
     assert {write(traffic)[1] for _ in NODES} == {"redis-1"}, "whichever server is asked first"
     until(lambda: write(traffic)[0] == "ok", "a write is copied")
     for name in ("redis-1", "redis-3"):
-        assert read_back(cache, traffic, name).judge(1, 0).kept
+        assert verdict_of(read_back(cache, traffic, name), 1, 0).kept
 
 
 def test_a_profile_that_is_wrong_about_cluster_mode(whole: Servers, servers: Servers) -> None:
@@ -83,7 +84,7 @@ def test_a_failover_and_the_loss_of_replicas_and_of_slots(servers: Servers) -> N
     servers.do(NODES[3], "CLUSTER", "FAILOVER", "TAKEOVER")
     until(lambda: not wrong_with(cache) and cache.leading_pod().name == "redis-3", "the replica has taken over")
     until(lambda: write(traffic) == ("ok", "redis-3"), "the writer follows")
-    assert read_back(cache, traffic, "redis-3").judge(2, 0).kept
+    assert verdict_of(read_back(cache, traffic, "redis-3"), 2, 0).kept
 
     servers.kill(2)
     until(lambda: "the shard of redis-0 has no online replica" in wrong_with(cache), "another shard's loss is seen")

@@ -12,6 +12,7 @@ from holdfast.checks.completeness import demand_complete
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.lab import ADDRESSES, PROXY, SPACE, free_port, haproxy, ipv6_port, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, lab, namespace, read_back
+from support.tests.verdicts.ledgers import verdict_of
 
 FIRST, SECOND = ADDRESSES
 OPERATED = {"failover_by": "an operator", "service": "master"}
@@ -39,7 +40,7 @@ def test_a_server_alone_confirms_without_a_replica(servers: Servers, ip: str) ->
     assert servers.do(ip, "DBSIZE") == 0, "a check of the profile writes nothing"
     traffic = cache.write()
     assert [write(traffic)[0] for _ in range(3)] == ["ok"] * 3
-    assert read_back(cache, traffic, "redis-0").judge(3, 0).kept
+    assert verdict_of(read_back(cache, traffic, "redis-0"), 3, 0).kept
     servers.do(ip, "FLUSHALL")
     assert cache.why_lost([read_back(cache, traffic, "redis-0")]) == [
         "all earlier writes are gone from the cache on redis-0"

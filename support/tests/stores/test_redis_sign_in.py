@@ -11,6 +11,7 @@ from holdfast.base.waiting import AccessDenied, Unknown
 from holdfast.stores.redis.memory import read_memory
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, certificate, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, namespace, read_back
+from support.tests.verdicts.ledgers import verdict_of
 
 ALONE = ADDRESSES[:1]
 ACL = f"user default off\nuser app on >{PASSWORD} ~app:* +@all -@dangerous +info"
@@ -33,7 +34,7 @@ def test_an_acl_user_writes_under_its_own_prefix(servers: Servers) -> None:
     assert cache.try_out() == []
     traffic = cache.write()
     assert write(traffic) == ("ok", "redis-0")
-    assert read_back(cache, traffic, "redis-0").judge(1, 0).kept
+    assert verdict_of(read_back(cache, traffic, "redis-0"), 1, 0).kept
     assert cache.keys_of(cache.leading_pod(), "*") == [f"app:hf:{traffic.ledger}:copied:000000"]
 
 

@@ -97,13 +97,15 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
         writers=["copied", "way-2"],
         attempts=lambda *_: made,
         known=list,
+        consumers=(),
+        others=[],
         all_titles={"way-2": "through the Service master"},
     )
     incident: Any = Failover(NOTHING, traffic, SimpleNamespace(name="old"), None)
     incident.injection, caveats = SimpleNamespace(before="before"), list[str]()
     monkeypatch.setattr(Failover, "stop_all", lambda _: None)
     monkeypatch.setattr(ledger, "attach_caveat", caveats.append)
-    assert ledger._read(incident, [("new", list)]).verdicts[0].lost == ["way-2-000020"]
+    assert ledger._read(incident, [ledger.ReadPlace("new", list)]).verdicts[0].lost == ["way-2-000020"]
     assert "2 writes (through the Service master) were accepted before a replica had them, and are gone." in caveats
 
 

@@ -16,6 +16,7 @@ from holdfast.verdicts.attempts import Attempt, Lateness, Outcome
 from holdfast.verdicts.downtime import Moment, back_since, downtime, longest_gap
 from holdfast.verdicts.gaps import gaps, longest
 from holdfast.verdicts.ledger import StoredRow, compare
+from support.tests.verdicts.ledgers import verdict_of
 
 seeded = settings(derandomize=True, database=None, deadline=None, max_examples=120)
 FAULT, ROUNDING = 3.0, 1e-9
@@ -168,7 +169,7 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
     assert seen.confirmed_before == sum(one.outcome == "ok" and one.seq < fault for one in attempts)
     assert seen.unknown_stored + seen.unknown_absent == len(attempts) - counts["ok"] - counts["fail"]
     wrong, enough = seen.lost + seen.phantom + seen.duplicates + seen.altered, 0 < seen.confirmed_before < counts["ok"]
-    assert seen.judge(1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
+    assert verdict_of(seen, 1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
 
 
 results = st.builds(

@@ -8,6 +8,7 @@ from dataclasses import replace
 from holdfast.observer.agent.ledger_ids import note, read_note
 from holdfast.verdicts.attempts import Attempt, Outcome
 from holdfast.verdicts.ledger import StoredRow, compare, row_of_item, row_of_note, row_of_table
+from support.tests.verdicts.ledgers import verdict_of
 
 LEDGER = "r7"
 
@@ -40,7 +41,7 @@ def test_a_clean_ledger() -> None:
     made = attempts(500)
     verdict = compare(made, stored(made), "the leader", fault=249.5)
     assert verdict.clean
-    assert verdict.judge().kept
+    assert verdict_of(verdict).kept
     assert (verdict.confirmed, verdict.confirmed_before, verdict.stored) == (500, 250, 500)
 
 
@@ -65,20 +66,20 @@ def test_every_planted_fault_is_found() -> None:
         assert getattr(verdict, name) == [f"sale-{seq:06d}" for seq in sorted(planted)], name
     assert verdict.phantom == [f"sale-{seq:06d}" for seq in (1000, 1001, 1002, 9000, 9001)]
     assert (verdict.unknown_stored, verdict.unknown_absent) == (11, 19)
-    assert verdict.judge().kind == "broken"
+    assert verdict_of(verdict).kind == "broken"
     assert "7 lost" in str(verdict)
     assert "and 2 more" in str(verdict)
 
 
 def test_one_lost_write_breaks_the_promise_even_with_few_writes() -> None:
     made = attempts(3)
-    assert compare(made, stored(made[:2]), "db-1").judge().kind == "broken"
+    assert verdict_of(compare(made, stored(made[:2]), "db-1")).kind == "broken"
 
 
 def test_too_few_confirmed_writes_say_nothing() -> None:
     made = attempts(399)
-    assert compare(made, stored(made), "db-1", fault=199.5).judge().kind == "unknown"
-    assert compare([], [], "db-1").judge().kind == "unknown"
+    assert verdict_of(compare(made, stored(made), "db-1", fault=199.5)).kind == "unknown"
+    assert verdict_of(compare([], [], "db-1")).kind == "unknown"
 
 
 def test_a_double_of_an_unknown_write_is_a_double() -> None:

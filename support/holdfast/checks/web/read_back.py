@@ -18,6 +18,8 @@ from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
+from holdfast.verdicts.history import ReadBack
 from holdfast.verdicts.ledger import LedgerVerdict, compare, name_of
 from holdfast.verdicts.verdict import NEEDED
 
@@ -60,7 +62,7 @@ def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
     """Matches when everything is there once. Raises Unknown when too little was confirmed to say anything."""
 
     def complaints(read_back: LedgerVerdict) -> list[str]:
-        verdict = read_back.judge(needed, needed)
+        _, verdict = judge(ReadBack([read_back]), EXACTLY_ONCE, needed, needed)[0]
         if verdict.kept:
             return []
         if verdict.kind != "broken":

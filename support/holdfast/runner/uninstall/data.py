@@ -21,7 +21,7 @@ from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.workloads import earlier_run
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
-from holdfast.stores.store import store_of
+from holdfast.stores.base import any_store_of
 
 _AGAIN = "Run `holdfast profile check`, which installs an observer, and then this again"
 _STOP_S = 15.0  # for an agent to end a run's probes and clean up after them
@@ -52,7 +52,7 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
         world = World(suite, "uninstall", name)
         world.installation = GenericSystem(world)
         try:
-            store = store_of(world.installation, entry.noun)
+            store = any_store_of(world.installation, entry.noun)
             if store.pods() and (what := store.remove_own_data()):
                 removal.removed(f"{what} in {name}")
         except TROUBLE as error:

@@ -1,0 +1,263 @@
+"""The seam for any store: its members, its risks, its traffic, where that is read back, and its checkers."""
+
+from __future__ import annotations
+
+import contextlib
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import ClassVar, cast
+
+from holdfast.base.errors import Skipped
+from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.clients.sql import QuestionFailed
+from holdfast.discovery import namespace
+from holdfast.discovery.declared import declared_of
+from holdfast.findings import rules
+from holdfast.findings.finding import Finding, Rule, Stops, as_findings
+from holdfast.kube import ApiError
+from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
+from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.scenario.incident import Incident, WorkloadIncident
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.safety import LOOK_S, demand_room
+from holdfast.scenario.store_workload import StoreWorkload
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.workloads import Pod
+from holdfast.scenario.world import World
+from holdfast.stores import disks
+from holdfast.verdicts.checkers import EXACTLY_ONCE, Converged
+from holdfast.verdicts.history import Checker
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
+
+
+@dataclass(frozen=True, slots=True)
+class ReadPlace:
+    """A place that must have every confirmed write: a member, a queue, or a copy. `read` lists them in its order."""
+
+    name: str
+    read: Callable[[], Iterable[StoredRow]]
+    drains: bool = False  # whether reading removes what it reads; it is read once then, after all other places
+
+    @classmethod
+    def of_partitions(cls, name: str, partitions: Mapping[str, Callable[[], Iterable[StoredRow]]]) -> ReadPlace:
+        """One place made of partitions, each of which has a part of the writes in an order of its own."""
+        return cls(name, lambda: [replace(row, partition=key) for key, read in partitions.items() for row in read()])
+
+
+class BaseStore(StoreWorkload, ABC):
+    """Any store. As it is, one without a leader, in which every member takes writes.
+
+    A subclass has `unsettled`, `risks` and `write`, and either `stored` or `read_places`.
+    """
+
+    system: Installation
+    _settled: ClassVar[str] = "every member in step with the others"
+    # The promises that are at risk, for findings that name none.
+    at_risk: ClassVar[Mapping[Stops, str]] = {Stops.PRIMARY: "DB-104", Stops.OUTAGE: "DB-104"}
+    # What `discover` can only guess from manifests, and the store's own answers settle.
+    answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
+    disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
+    _room: Sequence[str] | None = None
+
+    @abstractmethod
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """Asks every member, and names those that are silent or behind. Raises AccessDenied if holdfast is kept out."""
+
+    @abstractmethod
+    def risks(self, deadline: Deadline) -> list[str]:
+        """The settings by which a confirmed write could be lost with a member. No fault is injected then.
+
+        Findings, or plain texts. A text that is Final is told at once; for the others to pass, the smoke test waits.
+        """
+
+    @abstractmethod
+    def write(self) -> Traffic:
+        """Starts open-loop writers in the observer, and registers the removal of what they write."""
+
+    def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
+        """What this very member has of the traffic's writes, in its order. Raises Unknown when it does not answer."""
+        raise NotImplementedError(f"{type(self).__name__} cannot read {traffic.ledger} from {pod.name}")
+
+    def read_places(self, traffic: Traffic) -> Sequence[ReadPlace]:
+        """Where the writes are read back, if not from each member by `stored`. Listing the places reads nothing."""
+        del traffic
+        return ()
+
+    @property
+    def checkers(self) -> Sequence[Checker]:
+        """What it promises of its history."""
+        return (*EXACTLY_ONCE, Converged()) if self.holding > 1 else EXACTLY_ONCE
+
+    def caught_up_members(self, world: World) -> list[Pod]:
+        """The members to read back from, once they are in step. The writers have stopped."""
+        self.await_rejoin(world, world.suite.limits.rejoin)
+        return self.holders()
+
+    def incident(self, world: World) -> Incident:
+        """Its state just before a fault."""
+        return WorkloadIncident(world, world.traffic, None, missing="missing after the failure")
+
+    def member_to_lose(self) -> Pod:
+        """The member that a fault hits where a sentence names no role. Raises Unknown when none is ready."""
+        if not (pods := self.ready_pods()):
+            raise Unknown(f"no member of the {self.name} is ready")
+        return min(pods, key=lambda pod: pod.name)
+
+    def leading_pod(self) -> Pod:
+        """Raises Skipped: a scenario about a leader does not apply."""
+        raise no_leader(self.name)
+
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Every member confirms writes, so each is guarded as a primary is."""
+        return bool(pods)
+
+    def outage_risks(self) -> Sequence[str]:
+        """What loses the data when every pod is deleted."""
+        return self.not_persistent()
+
+    def try_out(self) -> list[str]:
+        """For `profile check`: signs in and asks, and writes nothing. What is wrong; raises AccessDenied."""
+        return self.unsettled(Deadline(LOOK_S))
+
+    def begin_writing(self) -> Traffic:
+        """`write`, where there is room for that. Raises Refusal."""
+        demand_room(self)
+        return self.write()
+
+    def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
+        """The one assessment, from its manifests and its servers. `only`: nothing else is asked than what stops this.
+
+        Raises Unknown when the servers cannot be asked.
+        """
+        sources: Mapping[Rule, Callable[[], Iterable[str]]] = {
+            rules.PAUSED: lambda: map(Final, filter(None, [self.failover_blocked()])),
+            rules.UNSAFE_SETTING: lambda: self.risks(deadline),
+            rules.SPLIT_BRAIN: self.split_risks,
+            rules.NO_VOLUME: lambda: map(Final, self.outage_risks()),
+            rules.DISK_LOW: self._room_at_first,
+        }
+        live = (
+            finding
+            for rule, ask in sources.items()
+            if only in (None, rule.stops)
+            for finding in as_findings(ask(), rule, self.at_risk.get(rule.stops, ""))
+        )
+        declared = (one for one in self.declared if one.rule not in self.answers and only in (None, one.rule.stops))
+        return list(dict.fromkeys([*live, *declared]))
+
+    @cached_property
+    def around(self) -> namespace.Namespace:
+        """Its namespace, as it was when first asked for."""
+        return namespace.read_stores(self.system.cluster, self.system.namespace)
+
+    @cached_property
+    def declared(self) -> Sequence[Finding]:
+        """What `holdfast discover` finds in its manifests."""
+        return declared_of(self.around, self.system.profile.kind_of(self.name), self.entry)
+
+    def missed_ways(self) -> list[Finding]:
+        """The ways in that its manifests show and the profile does not name. That they are unread stops nothing."""
+        with contextlib.suppress(ApiError):
+            return [one for one in self.declared if one.rule is rules.WAY_NOT_MEASURED]
+        return []
+
+    def split_risks(self) -> Sequence[str]:
+        """The settings that lose confirmed writes only when the primary is cut off from its replicas."""
+        return ()
+
+    def room(self) -> Sequence[str]:
+        """Where the writers would fill or evict something."""
+        pods = [] if self.system.profile.lacks.exec else self.ready_pods()
+        folders = self._folders(pods[0]) if pods else []
+        folders = folders or ([self.entry.volume.path] if self.entry.volume else [])
+        return disks.nearly_full(self.system.cluster, [*map(self.place, pods)], folders, self.disk_needed)
+
+    def _room_at_first(self) -> Sequence[str]:
+        """Before the writers began. No `cached_property`: in Python 3.11 all stores would queue for its one lock."""
+        if self._room is None:
+            self._room = self.room()
+        return self._room
+
+    def data_folder(self, pod: Pod) -> str:
+        """Where a member keeps its data; empty where it does not tell this account."""
+        return next(iter(self._folders(pod)), "")
+
+    def _folders(self, pod: Pod) -> list[str]:
+        with contextlib.suppress(QuestionFailed, Unknown):
+            return self.data_folders(pod)
+        return []
+
+    def remove_own_data(self) -> str:
+        """Removes what killed runs have written, while no run is at work; says what that was, or nothing."""
+        return ""
+
+    @property
+    def is_watched(self) -> bool:
+        """Whether its roles count. Those of a store without failover do only in its own scenarios."""
+        return bool(self.entry.failover or (self.system.subject and not self.system.profile.web))
+
+    @property
+    def holding(self) -> int:
+        """The number of members that must have each write."""
+        return self.entry.least
+
+    def holders(self) -> list[Pod]:
+        """Those members, as far as they are there."""
+        return [pod for pod in self.pods() if not pod.leaving]
+
+    def problems(self, deadline: Deadline) -> list[str]:
+        """Missing pods, and whatever is unsettled."""
+        return [*super().problems(deadline), *self.unsettled(deadline)]
+
+    def await_rejoin(self, world: World, within: float) -> None:
+        """Raises Broken unless nothing is unsettled any more in time."""
+        whole: ComplaintMatcher[list[str]] = without_complaints(self._settled, list)
+        world.eventually(self.unsettled, whole, within, f"The {self.name} is not complete again")
+
+    def demand_complete(self, world: World, within: float) -> None:
+        """The same, counted from the end of a fault that lasts."""
+        if incident := world.find_incident(Incident):
+            incident.await_end()
+        self.await_rejoin(world, within)
+
+    def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
+        """Names the members whose data lies on no PersistentVolumeClaim; empty when all data outlives its pod."""
+        if not (pods := among or self.ready_pods()):
+            raise Unknown(f"no member of the {self.name} is ready to tell where it keeps its data")
+        folder, container = self.data_folder(pods[0]), self.entry.container
+        lost = sorted(
+            body["metadata"]["name"]
+            for body in self.system.parts.bodies(self.name)
+            # Where a member does not tell its folder, any lasting volume will do.
+            if (not is_on_claim(body, container, folder) if folder else mounts_only_ephemeral(body, container))
+        )
+        lost = [name for name in lost if not among or name in [pod.name for pod in among]]
+        return [f"{self.entry.noun} data is not on a persistent volume: {', '.join(lost)}"] if lost else []
+
+    def failover_blocked(self) -> str:
+        """The setting that keeps anything from taking over or restarting, if there is one."""
+        return ""
+
+    def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
+        """For a diagnosis: its failover settings and history, and those that make a takeover slower than `limit`."""
+        del limit
+        return (), ()
+
+    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+        """The cause that the pattern of lost writes shows, if it shows one."""
+        del verdicts
+        return ()
+
+
+def no_leader(name: str) -> Skipped:
+    """The reason for which a scenario about a leader is skipped."""
+    return Skipped(f"the {name} has no leader: every member takes writes")
+
+
+def any_store_of(system: Installation, noun: str) -> BaseStore:
+    """The store that a sentence calls by this noun, with or without a leader."""
+    store = system.database if noun == DATABASE else system.cache if noun == CACHE else system.store(noun)
+    return cast(BaseStore, store)
