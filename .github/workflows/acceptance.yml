@@ -34,7 +34,7 @@ jobs:
           path: |
             /var/tmp/holdfast/archives
             /var/tmp/holdfast/programs
-          key: ${{ matrix.system }}-${{ hashFiles('support/holdfast_lab/embedded/**', 'support/holdfast_examples/**') }}
+          key: ${{ matrix.system }}-${{ hashFiles('support/holdfast_lab/embedded/**', 'support/holdfast/programs/**', 'support/holdfast_examples/**') }}
       # The report shows how earlier runs have ended.
       - uses: actions/cache/restore@v4
         with:

@@ -1,4 +1,4 @@
-"""The `holdfast` command: a cluster, the reference systems on it, the tests, the report."""
+"""The `holdfast` command: profiles, the tests, the report. The lab adds the commands for its clusters."""
 
 from __future__ import annotations
 
@@ -10,24 +10,20 @@ import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from holdfast import cluster_commands
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import default_example, feature_dirs, shipped_dir, workspace_dir
+from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
+from holdfast.clusters import lab
 from holdfast.programs.commands import CommandFailed
 from holdfast.report.console import print_anything
-from holdfast_lab.optional import ADDABLE
 
 DESCRIPTION = (
     "Breaks your Kubernetes platform on purpose and tells you in plain English what your customers would have noticed."
 )
 
 _NOTIFY = "HOLDFAST_NOTIFY"
-
-# How an option names small set-ups.
-_SETUPS: dict[str, Any] = {"dest": "setups", "action": "extend", "nargs": "+", "default": [], "metavar": "NAME"}
 
 
 def _test(options: argparse.Namespace) -> int:
@@ -54,14 +50,6 @@ def _catalogue(_: argparse.Namespace) -> int:
     from holdfast.runner import run
 
     return run.show_catalogue()
-
-
-def _prove(options: argparse.Namespace) -> int:
-    from holdfast_lab import prove
-
-    first, *others = options.sabotage
-    places = [word for word in others if "/" in word]  # no variant is called like a folder
-    return prove.prove([first, *(word for word in others if word not in places)], [*places, *options.behave])
 
 
 def _halt(_: argparse.Namespace) -> int:
@@ -191,9 +179,15 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--version", action=_Version, nargs=0, help="print the version and exit")
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
 
-    def command(name: str, text: str, run: Callable[[argparse.Namespace], int]) -> argparse.ArgumentParser:
-        sub = commands.add_parser(name, help=text, description=text, parents=[choosing])
+    def command(
+        name: str, text: str, run: Callable[[argparse.Namespace], int], *, verbatim: bool = False
+    ) -> argparse.ArgumentParser:
+        if verbatim:  # no word begins with this character, so none is taken for an option of ours
+            sub = commands.add_parser(name, help=text, prefix_chars="\0", add_help=False)
+        else:
+            sub = commands.add_parser(name, help=text, description=text, parents=[choosing])
         sub.set_defaults(run=run)
+        lab.installed().add_commands(name, command)
         return sub
 
     init = command(
@@ -201,28 +195,6 @@ def _parser() -> argparse.ArgumentParser:
     )
     init.add_argument("-n", "--namespace", help="discover the profile from this namespace (default: write a template)")
     init.add_argument("--openapi", metavar="FILE", help="draft a website's actions from this OpenAPI or Swagger file")
-    up = command("up", "create or restart a local cluster, and deploy an example system to it", cluster_commands.up)
-    up.add_argument("--system", help=f"example system to deploy, or `all` (without --with: {default_example()})")
-    up.add_argument(
-        "--with", **_SETUPS, help="small set-ups to deploy (the examples' `setups`); others are scaled to zero"
-    )
-    up.add_argument(
-        "--add",
-        action="extend",
-        nargs="+",
-        default=[],
-        choices=ADDABLE,
-        metavar="PROGRAM",
-        help=f"compile and install optional programs now, not in the first run that needs them: {', '.join(ADDABLE)}",
-    )
-    up.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
-    down = command(
-        "down", "remove the cluster; build results stay", cluster_commands.down
-    ).add_mutually_exclusive_group()
-    down.add_argument("--purge", action="store_true", help="remove build results too")
-    down.add_argument("--with", **_SETUPS, help="remove only these small set-ups; the cluster stays")
-    load = command("load", "import container images into the nodes of the embedded cluster", cluster_commands.load)
-    load.add_argument("file", type=Path, metavar="FILE", help="an archive from `docker save` or `podman save`")
     command(
         "status", "show the cluster, its nodes, the deployed examples and active faults", cluster_commands.status
     ).add_argument(
@@ -232,11 +204,8 @@ def _parser() -> argparse.ArgumentParser:
         help="stop naming the test data with this prefix, or `all`, once you have removed it",
     )
     command("doctor", "check this host's prerequisites, with a remedy for each missing one", cluster_commands.doctor)
-    # No word begins with this character, so that none is taken for an option of ours: all of them are kubectl's.
-    kubectl = commands.add_parser("kubectl", help="run kubectl in the cluster", prefix_chars="\0", add_help=False)
-    kubectl.add_argument("arguments", nargs=argparse.REMAINDER)
-    kubectl.set_defaults(run=cluster_commands.run_kubectl)
     test = command("test", "bring the platform up if needed, run behave, build the report", _test)
+    test.set_defaults(behave=[])
     test.epilog = "Other arguments go to behave: paths, --tags @smoke, --name TEXT, --dry-run, --stop, --junit."
     test.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="number of nodes (default: %(default)s)")
     test.add_argument(
@@ -260,13 +229,6 @@ def _parser() -> argparse.ArgumentParser:
     )
     command("report", "build the report of the last run again", _report)
     command("catalogue", "list every promise with its latest result, and write catalogue.html", _catalogue)
-    prove = command("prove", "sabotage an example system, and check that the tests fail and name the cause", _prove)
-    prove.add_argument(
-        "sabotage",
-        nargs="+",
-        help="id of a sabotage; name of a system; `all`; or `harmless` for what must stay green. "
-        "Harmless ones are tried together. Arguments for behave, such as a folder of features, choose scenarios",
-    )
     command("halt", "revert every fault now", _halt)
     command(
         "uninstall",
@@ -302,12 +264,12 @@ def _parser() -> argparse.ArgumentParser:
 
 
 def _parse(arguments: Sequence[str]) -> argparse.Namespace:
-    """Everything that `test` and `prove` do not know themselves is passed on as it is."""
+    """A command that has a default for `behave`, such as `test`, gets there the arguments that it does not know."""
     parser = _parser()
     options, rest = parser.parse_known_args(arguments)
     if options.command == "profile" and not options.file and len(rest) == 1 and not rest[0].startswith("-"):
         options.file = rest.pop()  # after an option, argparse takes no optional positional any more
-    if rest and options.command not in ("test", "prove"):
+    if rest and "behave" not in options:
         parser.error(f"unrecognized arguments: {' '.join(rest)}")
     options.behave = rest
     return options

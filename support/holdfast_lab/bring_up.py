@@ -7,15 +7,16 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from holdfast.base.progress import Steps
-from holdfast.clusters.base import ClusterProvider
+from holdfast.programs.optional import unavailable
 from holdfast_lab import delivery, optional
+from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ExampleSystem
 
 
 def up(
     wanted: Callable[[], Sequence[ExampleSystem]],
     nodes: int,
-    platform: ClusterProvider,
+    platform: LabProvider,
     steps: Steps,
     meanwhile: Callable[[], object] = tuple,
 ) -> None:
@@ -24,28 +25,26 @@ def up(
     `wanted` is asked twice: a cluster that was off could not tell what is delivered there. `meanwhile` runs while
     the systems start.
     """
-    platform.up(nodes, lambda: delivery.archives(deliverable(wanted(), platform, steps), platform, steps))
+    platform.up(nodes, lambda: delivery.archives(deliverable(wanted(), steps), steps))
     with ThreadPoolExecutor(max_workers=1) as beside:
         other = beside.submit(meanwhile)
-        delivery.deliver_all(deliverable(wanted(), platform, steps), platform, steps)
+        delivery.deliver_all(deliverable(wanted(), steps), platform, steps)
     other.result()
 
 
-def can_add(platform: ClusterProvider) -> bool:
-    """Whether optional programs can be installed there. Without root `up` refuses, and must not compile first."""
-    return platform.name != "existing" and os.geteuid() == 0
+def can_add() -> bool:
+    """Whether optional programs can be installed. Without root `up` refuses, and must not compile first."""
+    return os.geteuid() == 0
 
 
-def add(names: Sequence[str], platform: ClusterProvider, steps: Steps) -> None:
-    """Build optional programs for the next `up` of a platform."""
-    if can_add(platform):
+def add(names: Sequence[str], steps: Steps) -> None:
+    """Builds optional programs for the next `up`."""
+    if can_add():
         optional.add(names, steps)
 
 
-def deliverable(wanted: Sequence[ExampleSystem], platform: ClusterProvider, steps: Steps) -> Sequence[ExampleSystem]:
+def deliverable(wanted: Sequence[ExampleSystem], steps: Steps) -> Sequence[ExampleSystem]:
     """All but those that consist of an optional program that cannot be had. Raises Refusal when none is left."""
-    if platform.name == "existing":
-        return wanted
     optional.add([name for one in wanted for name in one.consists_of], steps)
     left = [one for one in wanted if not unavailable_part(one)]
     if wanted and not left:
@@ -55,4 +54,4 @@ def deliverable(wanted: Sequence[ExampleSystem], platform: ClusterProvider, step
 
 def unavailable_part(system: ExampleSystem) -> str:
     """The optional program without which a system cannot be delivered in this run; empty if there is none."""
-    return next(filter(optional.unavailable, system.consists_of), "")
+    return next(filter(unavailable, system.consists_of), "")

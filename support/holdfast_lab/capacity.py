@@ -6,16 +6,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.progress import Steps
-from holdfast.clusters.base import ClusterProvider
+from holdfast.runner.run_hooks import Scheduler
 from holdfast_lab import delivery, systems
+from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ExampleSystem
 
 
 @dataclass
-class SystemScheduler:
-    """Keeps only the example systems under test running; does nothing on an existing cluster."""
+class SystemScheduler(Scheduler):
+    """Keeps only the example systems under test running."""
 
-    platform: ClusterProvider
+    platform: LabProvider
     steps: Steps = field(default_factory=Steps)
     everybody: Sequence[ExampleSystem] = field(default_factory=lambda: systems.named(systems.ALL))
     _namespaces: Sequence[str] = ()  # of the systems that are running

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import yaml
 
@@ -22,14 +22,14 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import patiently
 from holdfast.base.progress import Steps
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clusters.base import ClusterProvider, ImageArchive
+from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.clusters.base import ImageArchive
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import kubectl, manifests, ownership, secret_values
+from holdfast_lab.embedded import system_images
 from holdfast_lab.freshness import lack_of, pod_ready
+from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ALL, SETUPS, SHIPPED, ExampleSystem, named
-
-if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a second
-    from holdfast.kube import Cluster
 
 # Timeout until a deployed system is Ready.
 READY_WITHIN_S = 180.0
@@ -43,37 +43,29 @@ IMAGES = "holdfast.dev/images"
 MARK = "holdfast.dev/sabotage"
 # Annotation of a workload outside the system that a sabotage has scaled: its former replica count.
 SIZE_BEFORE = "holdfast.dev/size-before"
-# Annotation of a workload scaled to zero: its former replica count. Reverting a sabotage leaves it alone.
-AWAKE_SIZE = "holdfast.dev/awake-size"
 STAMP_DIGITS = 12  # 48 bits tell versions apart
 Object = dict[str, Any]
 
 
-def archives(systems: Iterable[ExampleSystem], platform: ClusterProvider, steps: Steps) -> list[ImageArchive]:
-    """The images of systems and of the suite's own pods, built if need be; none where the platform has a registry."""
-    if platform.name == "existing":
-        return []
-    from holdfast_lab.embedded import system_images
-
+def archives(systems: Iterable[ExampleSystem], steps: Steps) -> list[ImageArchive]:
+    """The images of systems and of the suite's own pods, built if need be."""
     return system_images.with_observer([system.folder for system in systems], steps)
 
 
-def deliver(system: ExampleSystem, platform: ClusterProvider, steps: Steps, broken: str = "") -> None:
+def deliver(system: ExampleSystem, platform: LabProvider, steps: Steps, broken: str = "") -> None:
     """Applies a system and waits until it is Ready. Idempotent; scales up a system that is asleep.
 
     `broken` is the ID of the sabotage whose variant is deployed. A system still marked by an interrupted sabotage is
-    removed first. Does nothing on an existing cluster.
+    removed first.
     """
-    if platform.name == "existing":
-        return
     _Delivery(system, platform, broken).run(steps)
 
 
-def deliver_all(wanted: Collection[ExampleSystem], platform: ClusterProvider, steps: Steps) -> None:
+def deliver_all(wanted: Collection[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
     """Deliver systems and set-ups one after the other. Set-ups that are not among them sleep from now on."""
     put_to_sleep([one for one in named(ALL, SETUPS) if one not in wanted], platform, steps)
     with ThreadPoolExecutor() as threads:  # mostly all is well, and each look waits for kubectl several times
-        looks = [(one.system, threads.submit(one.is_well)) for one in _of_ours(wanted, platform)]
+        looks = [(one.system, threads.submit(one.is_well)) for one in _deliveries(wanted, platform)]
     for system, well in looks:
         if well.result():
             steps.say(f" ok {system.name} runs")
@@ -81,38 +73,32 @@ def deliver_all(wanted: Collection[ExampleSystem], platform: ClusterProvider, st
             deliver(system, platform, steps)
 
 
-def put_to_sleep(systems: Iterable[ExampleSystem], platform: ClusterProvider, steps: Steps) -> None:
+def put_to_sleep(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
     """Scales systems to zero, keeping their data and remembering their replica counts.
 
-    An HPA is inactive at zero replicas. Skips systems that are not deployed; does nothing on an existing cluster.
+    An HPA is inactive at zero replicas. Skips systems that are not deployed.
     """
-    tired = [(one, awake) for one in _of_ours(systems, platform) if (awake := one.awake_workloads())]
-    if not tired:
+    running = [(each, awake) for each in _deliveries(systems, platform) if (awake := each.awake_workloads())]
+    if not running:
         return
-    with steps.step(f"putting {', '.join(one.system.name for one, _ in tired)} to sleep", usually_s=ASLEEP_S):
-        for one, awake in tired:
-            for item in awake:
-                one.resize(item, 0, awake=item["spec"]["replicas"])
-        for one, awake in tired:
-            one.wait_until_empty(awake)
+    with steps.step(f"putting {', '.join(each.system.name for each, _ in running)} to sleep", usually_s=ASLEEP_S):
+        for delivery, workloads in running:
+            for workload in workloads:
+                delivery.resize(workload, 0, awake=workload["spec"]["replicas"])
+        for delivery, workloads in running:
+            delivery.wait_until_empty(workloads)
 
 
-def wake(systems: Iterable[ExampleSystem], platform: ClusterProvider, steps: Steps) -> None:
+def wake(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
     """Restores the replica counts of sleeping systems, and waits until they are Ready."""
-    woken = [one for one in _of_ours(systems, platform) if one.restore_awake_sizes()]
+    woken = [one for one in _deliveries(systems, platform) if one.restore_awake_sizes()]
     for one in woken:
         with steps.step(f"waking {one.system.name}", usually_s=RETURN_S):
             one.wait()
 
 
-def is_asleep(cluster: Cluster, namespace: str) -> bool:
-    """Whether a workload in the namespace was scaled to zero by `put_to_sleep`."""
-    bodies = [body for kind in ("deployments", "statefulsets") for body in cluster.list(kind, namespace)]
-    return any(AWAKE_SIZE in (body["metadata"].get("annotations") or {}) for body in bodies)
-
-
 @contextmanager
-def only_awake(system: ExampleSystem, platform: ClusterProvider, steps: Steps) -> Iterator[None]:
+def only_awake(system: ExampleSystem, platform: LabProvider, steps: Steps) -> Iterator[None]:
     """Let every other system sleep while the block runs; afterwards all reference systems are awake, but no set-up."""
     references, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
     try:
@@ -123,26 +109,26 @@ def only_awake(system: ExampleSystem, platform: ClusterProvider, steps: Steps) -
         wake(references, platform, steps)
 
 
-def _of_ours(systems: Iterable[ExampleSystem], platform: ClusterProvider) -> list[_Delivery]:
-    return [] if platform.name == "existing" else [_Delivery(system, platform) for system in systems]
+def _deliveries(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[_Delivery]:
+    return [_Delivery(system, platform) for system in systems]
 
 
-def mark(system: ExampleSystem, platform: ClusterProvider, sabotage: str) -> None:
+def mark(system: ExampleSystem, platform: LabProvider, sabotage: str) -> None:
     """Annotates the system's namespace with a sabotage, before it is applied."""
     _Delivery(system, platform).annotate(MARK, sabotage)
 
 
-def unmark(system: ExampleSystem, platform: ClusterProvider) -> None:
+def unmark(system: ExampleSystem, platform: LabProvider) -> None:
     """Removes that annotation, after the sabotage is reverted."""
     _Delivery(system, platform).annotate(MARK, None)
 
 
-def remove(system: ExampleSystem, platform: ClusterProvider) -> None:
+def remove(system: ExampleSystem, platform: LabProvider) -> None:
     """Remove a system with everything in its namespace; a variant that lives in another one, too."""
     _Delivery(system, platform).remove()
 
 
-def restore_sizes(platform: ClusterProvider) -> None:
+def restore_sizes(platform: LabProvider) -> None:
     """Restores the replica counts of workloads outside the system that a sabotage has scaled."""
     listed = json.loads(kubectl.run(platform, ["get", "deployments", "-A", "-o", "json"]))["items"]
     for item in listed:
@@ -158,7 +144,7 @@ def restore_sizes(platform: ClusterProvider) -> None:
 @dataclass(frozen=True)
 class _Delivery:
     system: ExampleSystem
-    platform: ClusterProvider
+    platform: LabProvider
     broken: str = ""
 
     def _kubectl(self, *arguments: str, stdin: str | None = None) -> str:
@@ -212,9 +198,7 @@ class _Delivery:
         return ""
 
     def _images(self) -> str:
-        """Digest of the images that belong to this checkout; empty where they come from a registry."""
-        from holdfast_lab.embedded import system_images
-
+        """Digest of the images that belong to this checkout."""
         return "".join(archive.digest for archive in system_images.archives(self.system.folder, Steps()))
 
     def remove(self) -> None:

@@ -20,7 +20,7 @@ from holdfast.base.paths import state_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters.base import Archives, ClusterStatus, ImageArchive, Need, NodeState
 from holdfast.programs.commands import CommandFailed, run
-from holdfast_lab import freshness
+from holdfast_lab import freshness, kubeconfigs, kubectl
 from holdfast_lab.embedded import addons, platform_images, routes
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.kubeadm import EVICT_AFTER_S, NOT_READY_AFTER_S
@@ -180,7 +180,7 @@ class DockerProvider:
 
     @property
     def kubeconfig(self) -> Path:
-        return state_dir() / f"{self.name}-kubeconfig"
+        return kubeconfigs()[self.name]
 
     @property
     def node_faults(self) -> ContainerNodeFaults:
@@ -193,10 +193,10 @@ class DockerProvider:
             raise Refusal(
                 sentence, "Run it with sudo, or test a cluster of yours: HOLDFAST_CONTEXT names it.", root.exit_code
             )
-        machines = self.engine.names()
-        route = self._route(kept=bool(machines))
-        if machines:
-            self.engine.start(machines)  # those that lost power
+        existing = self.engine.names()
+        route = self._route(kept=bool(existing))
+        if existing:
+            self.engine.start(existing)  # those that lost power
         else:
             words, settings = self.maker.create(nodes)
             with self.steps.step(f"making a cluster with {self.name}", usually_s=60):
@@ -238,8 +238,6 @@ class DockerProvider:
         return route
 
     def _add_ons(self, route: InstallRoute) -> None:
-        from holdfast_lab import kubectl
-
         own = [addons.METRICS] if platform_images.has_metrics(Folders.of_user()) else []
         kubectl.run(
             self, ["apply", "--server-side", "--force-conflicts", "-f", "-"], stdin=addons.manifests(route, own)

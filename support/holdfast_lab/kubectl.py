@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import itertools
-import os
 import shutil
 import subprocess
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -14,13 +11,13 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import patiently
 from holdfast.clusters.base import ClusterProvider
 from holdfast.programs.commands import CommandFailed
+from holdfast_lab.embedded import routes
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.provider import LabProvider
 
 
 def program(platform: ClusterProvider) -> Path:
     """The path of kubectl, preferring the host's for an existing cluster. Raises Refusal if there is none."""
-    from holdfast_lab.embedded import routes
-    from holdfast_lab.embedded.layout import Folders
-
     own = [platform.route] if hasattr(platform, "route") else []  # the version of its cluster
     fetched = [route for route in (*own, *routes.every(Folders.of_user()).values()) if route.is_there()]
     found = shutil.which("kubectl")
@@ -35,7 +32,7 @@ def program(platform: ClusterProvider) -> Path:
     return Path(found)
 
 
-def run(platform: ClusterProvider, arguments: Sequence[str], *, stdin: str | None = None, within: float = 60) -> str:
+def run(platform: LabProvider, arguments: Sequence[str], *, stdin: str | None = None, within: float = 60) -> str:
     """Run kubectl in the cluster of a platform of the project's own, and return what it printed.
 
     Raises CommandFailed if it fails.
@@ -57,21 +54,3 @@ def run(platform: ClusterProvider, arguments: Sequence[str], *, stdin: str | Non
     if done.returncode != 0:
         raise CommandFailed(command, done.returncode, done.stderr or done.stdout)
     return done.stdout
-
-
-def replace_this_process(arguments: Sequence[str]) -> None:
-    """Replaces this process with kubectl for the chosen cluster."""
-    from holdfast.clusters import choice
-
-    before_command = itertools.takewhile(lambda word: word != "--", arguments)  # what follows is for a container
-    if elsewhere := [word for word in before_command if word.partition("=")[0] in ("--context", "--kubeconfig")]:
-        sentence = f"Which cluster is meant stands before the word kubectl, not after it ({elsewhere[0]})."
-        raise Refusal(sentence, "Write `holdfast --context NAME kubectl ...`.", ExitCode.USAGE)
-    where = choice.chosen()
-    if not where.server:
-        raise Refusal("There is no cluster.", "`holdfast up` makes one.", ExitCode.NO_PLATFORM)
-    if where.platform.name == "existing":
-        print(where, file=sys.stderr, flush=True)  # noqa: T201 (kubectl's own output is for programs, too)
-    context = ["--context", where.context] if where.context else []
-    environment = {**os.environ, "KUBECONFIG": os.pathsep.join(map(str, where.files))}
-    os.execve(program(where.platform), ["kubectl", *context, *arguments], environment)  # noqa: S606

@@ -10,7 +10,10 @@ from typing import Any
 
 import yaml
 
-from holdfast_lab.systems import LABEL, WITHOUT, ExampleSystem
+from holdfast_lab import WITHOUT
+from holdfast_lab.embedded import programs, system_images
+from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.systems import LABEL, ExampleSystem
 
 MODULE = "module.yaml"  # as the kustomization calls what a program's makers ship with it
 Object = dict[str, Any]
@@ -22,9 +25,6 @@ def rendered(system: ExampleSystem, kubectl: Callable[..., str]) -> list[Object]
     if "module" not in system.delivery:
         with system.with_variants() as variant:
             return _rendered(system, variant, kubectl)
-    from holdfast_lab.embedded import programs, system_images
-    from holdfast_lab.embedded.layout import Folders
-
     program, module, path = (system.delivery["module"][key] for key in ("program", "name", "manifests"))
     shipped = programs.manifests_of(system_images.PROGRAMS[program], module, path, Folders.of_user())
     with tempfile.TemporaryDirectory(prefix="holdfast-manifests-") as name:

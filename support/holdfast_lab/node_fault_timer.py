@@ -12,7 +12,6 @@ import sys
 import time
 from pathlib import Path
 
-from holdfast import clusters
 from holdfast.base.waiting import SYSTEM_CLOCK
 
 LOOK_EVERY_S = 0.5
@@ -27,10 +26,11 @@ def main(arguments: list[str]) -> None:
         SYSTEM_CLOCK.sleep(LOOK_EVERY_S)
     if not Path(mark).exists():
         return  # already reverted
-    faults = clusters.by_name(platform).node_faults
-    if faults is not None:
-        for node in nodes:
-            getattr(faults, end)(node)
+    from holdfast_lab import platforms  # late: most timers never need it, and it would take CPU from the measurement
+
+    faults = platforms.by_name(platform).node_faults
+    for node in nodes:
+        getattr(faults, end)(node)
 
 
 if __name__ == "__main__":

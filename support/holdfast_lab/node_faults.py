@@ -29,7 +29,7 @@ class Engine(Protocol):
 
     @property
     def platform(self) -> str:
-        """Name of the platform, by which the guard finds it again."""
+        """Name of the platform, by which the timer finds it again."""
 
     def names(self) -> Sequence[str]:
         """All nodes, also those that are off."""
@@ -61,7 +61,7 @@ def _marks() -> Path:
 
 
 def _ended(end: str) -> None:
-    """Take away the marks of ended faults; not before they are, for who is killed on the way leaves it to the guard."""
+    """Removes the marks of faults after they have ended: a caller that is killed earlier leaves them to the timer."""
     for mark in _marks().glob(f"{end}-*"):
         mark.unlink(missing_ok=True)
 
@@ -84,7 +84,7 @@ class ContainerNodeFaults:
     def _arm(self, end: str, nodes: Sequence[str], back_after: float) -> None:
         """Start a process of its own session that ends the fault when its time is over, or when we are gone.
 
-        A mark stands for the fault: who ends it takes the mark away, so a late guard does not end the next fault.
+        A file marks the fault and is removed when it ends, so that a late timer does not end the next fault.
         """
         _marks().mkdir(parents=True, exist_ok=True)
         mark = _marks() / f"{end}-{'-'.join(nodes)}-{time.monotonic_ns()}"

@@ -13,12 +13,10 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from pathlib import Path
 
-from holdfast.base import locks
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import examples_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import choice
-from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING
 from holdfast.profiles import load_profile
 from holdfast.report import folders
@@ -26,13 +24,13 @@ from holdfast.report.proofs import keep_proof
 from holdfast.report.verdict import result_of
 from holdfast.runner import run
 from holdfast.runner.conclusion import scenarios_by_promise
-from holdfast_lab import bring_up, delivery, provision, systems
+from holdfast_lab import bring_up, delivery, platforms, provision, reservation, systems
 from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, together
 
 HARMLESS = "harmless"
 # Length of a message in the table; the whole one is in the report.
 SHOWN = 300
-# A cause that stands further down is one that a person still has to search for (HF-04).
+# A cause that stands further down is one that a person still has to search for.
 FIRST_LINES = 10
 
 
@@ -101,19 +99,19 @@ def prove(wanted: Sequence[str], selection: Sequence[str] = (), home: Path = sys
     Returns 0 when each broken one was caught with its cause named and each harmless one stayed green, else 1.
     """
     steps = Steps()
-    platform = choice.settle(steps.say).platform
-    if platform.name == EXISTING:
+    name = choice.settle(steps.say).platform.name
+    if name == EXISTING:
         raise Refusal(
             "Sabotages are for the reference systems only: this cluster is somebody else's.",
             "Use the embedded platform: HOLDFAST_PLATFORM=embedded.",
             ExitCode.UNSAFE_TARGET,
         )
-    chosen = runs(variants(wanted, home))
+    platform, chosen = platforms.by_name(name), runs(variants(wanted, home))
     proved = []
-    with locks.cluster_for(f"the proof of {' '.join(wanted)}", platform.name, steps.say):
+    with reservation.reserved_for(f"the proof of {' '.join(wanted)}", steps.say):
         needed = dict.fromkeys(system for system, _ in chosen)
-        _add_programs(chosen, selection, platform, steps)
-        platform.up(len(platform.status().nodes) or 3, lambda: delivery.archives(needed, platform, steps))
+        _add_programs(chosen, selection, steps)
+        platform.up(len(platform.status().nodes) or 3, lambda: delivery.archives(needed, steps))
         for system, group in groupby(chosen, key=lambda one: one[0]):
             with delivery.only_awake(system, platform, steps):
                 try:
@@ -126,18 +124,17 @@ def prove(wanted: Sequence[str], selection: Sequence[str] = (), home: Path = sys
 def _add_programs(
     chosen: Iterable[tuple[systems.ExampleSystem, Sequence[Sabotage]]],
     selection: Sequence[str],
-    platform: ClusterProvider,
     steps: Steps,
 ) -> None:
     """Before anything is broken: a sabotage may aim at an optional program, and a skipped scenario proves nothing."""
     for system, tried in chosen:
-        bring_up.deliverable([system], platform, steps)
+        bring_up.deliverable([system], steps)
         if system.home in (systems.SHIPPED, systems.SETUPS):
             one = tried[0]
             profile = load_profile(_profile_of(one) or system.name)
             words = [*(["--tags", _tags(one.must_fail)] if one.must_fail else []), *selection]
             scenarios = provision.chosen_scenarios(words, [profile])
-            provision.add_programs(scenarios, platform, steps, also_for_smoke=bool(one.must_fail))
+            provision.add_programs(scenarios, steps, also_for_smoke=bool(one.must_fail))
 
 
 def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.ExampleSystem, Sabotage]]:

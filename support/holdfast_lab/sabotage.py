@@ -12,9 +12,9 @@ from typing import Any
 import yaml
 
 from holdfast.base.progress import Steps
-from holdfast.clusters.base import ClusterProvider
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import delivery, kubectl
+from holdfast_lab.provider import LabProvider
 from holdfast_lab.systems import ExampleSystem
 
 # Seconds that a restart of broken workloads may take; some never become ready, which is the point of them.
@@ -102,7 +102,7 @@ class Saboteur:
     """Breaks and restores. A mark on the namespace says what is broken, so an interrupted proof is repaired by `up`."""
 
     system: ExampleSystem
-    platform: ClusterProvider
+    platform: LabProvider
     steps: Steps
     _before: Object = field(default_factory=dict)  # the settings that it has changed, as they were
 

@@ -40,8 +40,6 @@ if TYPE_CHECKING:  # `up` does not need the client, whose import takes half a se
 
 # Label of a namespace, Deployment or StatefulSet: the reference system as part of which it was delivered.
 LABEL = "holdfast.dev/system"
-# Annotation of that namespace: the optional programs that it was delivered without, with commas.
-WITHOUT = "holdfast.dev/without"
 ALL = "all"
 SHIPPED = examples_dir()
 SETUPS = SHIPPED / "setups"

@@ -19,12 +19,13 @@ from typing import Literal
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
+from holdfast.clusters.load_generator import VEGETA
 from holdfast.profiles import USUAL
 from holdfast.programs import conda, toolchain
 from holdfast.programs.commands import CommandFailed, run
+from holdfast.programs.go import Go
 from holdfast.report import report
 from holdfast_lab.embedded import host, images, prebuilt, programs, system_images
-from holdfast_lab.embedded.go import Go
 from holdfast_lab.embedded.layout import HERE
 from holdfast_lab.systems import ExampleSystem
 
@@ -164,7 +165,7 @@ def _debian(scratch: Path) -> Iterator[Source]:
 
 def sources(scratch: Path) -> list[Source]:
     """Every source of pins, asked now, and side by side: the time goes into waiting for the registries."""
-    modules = sorted(file.parent for file in (HERE / "programs").glob("*/go.mod"))
+    modules = [*sorted(file.parent for file in (HERE / "programs").glob("*/go.mod")), VEGETA.source]
     with ThreadPoolExecutor(max_workers=len(modules) + 4) as pool:
         many = [pool.submit(list, one(scratch)) for one in (_python, *([_debian] if shutil.which("apt-get") else []))]
         single = [pool.submit(one, scratch) for one in (_npm, _conda)]

@@ -1,4 +1,4 @@
-"""The protocols of a cluster provider: create, delete, status, and node faults."""
+"""The protocols of a cluster provider: status, prerequisites and node faults."""
 
 from __future__ import annotations
 
@@ -100,26 +100,13 @@ class NodeFaults(Protocol):
 
 
 class ClusterProvider(Protocol):
-    """Provides a Kubernetes cluster."""
+    """Knows a Kubernetes cluster from outside its API."""
 
     name: str
 
     @property
-    def kubeconfig(self) -> Path | None:
-        """Where its kubeconfig lies; None: the user's own."""
-
-    @property
     def node_faults(self) -> NodeFaults | None:
         """Faults of nodes, or None where the platform cannot give them."""
-
-    def up(self, nodes: int, archives: Archives = tuple) -> None:
-        """Bring the cluster up or repair it, with the images of `archives()` in it; quick when it runs.
-
-        Raises Refusal.
-        """
-
-    def down(self, *, purge: bool = False) -> None:
-        """Remove the cluster; with purge its build results too."""
 
     def status(self) -> ClusterStatus:
         """How it stands, without changing anything."""

@@ -5,19 +5,17 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import chain
 from pathlib import Path
 
-from holdfast import clusters
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.paths import cache_dir, state_dir
+from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.existing import EXISTING, ExistingProvider
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import USUAL, Profile, known_profiles, load_profile, profile_names
-from holdfast_lab.systems import delivered
 
 _USUAL = "~/.kube/config"
 # Most pods have an account, CI's among them: that is no wish to test the cluster around it, so it must be asked for.
@@ -81,7 +79,7 @@ def settle_profiles(where: Choice) -> Mapping[str, Profile]:
     if where.profiles:
         return where.profiles
     try:
-        names = sorted(delivered(where.connect(Limits().connect)).keys() & set(known_profiles()))
+        names = sorted(lab.installed().delivered(where.connect(Limits().connect)).keys() & set(known_profiles()))
     except ApiError:  # an existing cluster may forbid listing namespaces
         names = []
     names = names or [USUAL]
@@ -108,10 +106,9 @@ def chosen(*, made: bool = False) -> Choice:
     else:
         access = read(files).access(context)
         context, server = access.context, str(access.cluster["server"])
-    platform = _owner(files, server) or ExistingProvider(files, context)
-    if wanted == EXISTING:  # asked for: its nodes must be left alone
-        platform = ExistingProvider(files, context)
-    elif wanted not in ("", platform.name):
+    owner = "" if wanted == EXISTING else _owner(files, server)  # if asked for, its nodes must be left alone
+    platform = lab.installed().provider(owner) if owner else ExistingProvider(files, context)
+    if wanted not in ("", platform.name):
         sentence = f"HOLDFAST_PLATFORM is {wanted}, but HOLDFAST_KUBECONFIG leads to another cluster ({server})."
         raise Refusal(sentence, "Unset one of them.", ExitCode.USAGE)
     return Choice(profiles, files, context, server, platform, os.environ.get(WHY) or why)
@@ -120,37 +117,16 @@ def chosen(*, made: bool = False) -> Choice:
 def wanted_platform() -> str:
     """HOLDFAST_PLATFORM. `auto` means what it did in c1a437c, so it never leads to the user's current context."""
     name = os.environ.get("HOLDFAST_PLATFORM", "")
-    return name if name != "auto" else EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else clusters.EMBEDDED
+    return name if name != "auto" else EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else "embedded"
 
 
-def own_platform() -> ClusterProvider:
-    """The platform that `up` and `down` work on, whatever the other commands are pointed at."""
-    wanted = wanted_platform()
-    if wanted == EXISTING:
-        raise Refusal(
-            "holdfast neither makes nor removes a cluster of somebody else's (HOLDFAST_PLATFORM=existing).",
-            f"Choose one of its own: HOLDFAST_PLATFORM={clusters.EMBEDDED}.",
-            ExitCode.UNSAFE_TARGET,
-        )
-    own = [clusters.by_name(name) for name in ([wanted] if wanted else clusters.OWN)]
-    made = (one for one in own if _file(one).exists())
-    equipped = (one for one in own[:-1] if all(need.present for need in one.doctor()))
-    return next(chain(made, equipped), own[-1])
-
-
-def elsewhere(platform: ClusterProvider) -> str:
-    """Where other commands go if not to the cluster of this platform, and how to choose that; empty if they do.
-
-    Also before that cluster is made; what would be refused now may then still come to be.
-    """
-    try:
-        where = chosen(made=True)
-    except Refusal as refusal:
-        return f"Other commands will be refused: {refusal}" if _file(platform).exists() else ""
-    if where.platform.name == platform.name:
-        return ""
-    there = f"context {where.context} at {where.server}, because {where.why}"
-    return f"Other commands go to another cluster ({there}). HOLDFAST_PLATFORM={platform.name} chooses this one."
+def kubeconfig_of(platform: str) -> Path:
+    """Returns the kubeconfig of a platform on which holdfast makes clusters. Raises Refusal for any other name."""
+    known = lab.installed().kubeconfigs()
+    if platform not in known:
+        remedy = f"Choose one of: {', '.join((*known, EXISTING))}."
+        raise Refusal(f"There is no platform called {platform!r}.", remedy, ExitCode.USAGE)
+    return known[platform]
 
 
 def _looked_up(wanted: str, of_profile: str, *, made: bool) -> tuple[Sequence[Path], str, str]:
@@ -158,46 +134,38 @@ def _looked_up(wanted: str, of_profile: str, *, made: bool) -> tuple[Sequence[Pa
     context, by = os.environ.get("HOLDFAST_CONTEXT", ""), "HOLDFAST_CONTEXT"
     if not context and wanted in ("", EXISTING):
         context, by = of_profile, "the profile"
-    places, where = _places(wanted)
-    if context:
-        found = next((files for files in places if context in read(files).contexts), None)
-        everywhere = [file for files in places for file in files]  # the refusal lists what is there
-        return found or everywhere, context, f"{by} says so"
-    said = read(places[0])
+    files, where = _first_place(wanted)
+    said, own = read(files), list[Path]()
+    settled = wanted or where == "HOLDFAST_KUBECONFIG" or (context in said.contexts if context else said.current)
+    if not settled and (platform := lab.installed().default_platform()):
+        own = [kubeconfig_of(platform)]
+    if context:  # if neither has it, the refusal lists the contexts of both
+        return own if own and context in read(own).contexts else [*files, *own], context, f"{by} says so"
     if (wanted, where) == (EXISTING, "HOLDFAST_PLATFORM") and not said.contexts and _POD_ACCOUNT.exists():
         return [], "", f"{where} says so"
-    if len(places) == 1 or said.current or (said.contexts and not (made or places[1][0].exists())):
-        return places[0], "", f"{where} says so"
-    return places[1], "", f"{where} chooses no other"
+    if own and (not said.contexts or made or own[0].exists()):
+        return own, "", f"{where} chooses no other"
+    return files, "", f"{where} says so"
 
 
-def _places(wanted: str) -> tuple[Sequence[Sequence[Path]], str]:
-    """Where to look for a context, in this order, and who says so of the first place."""
+def _first_place(wanted: str) -> tuple[Sequence[Path], str]:
+    """Returns the kubeconfig files in which to look first, and the name of the setting that gives them."""
     if named := os.environ.get("HOLDFAST_KUBECONFIG"):
-        return [_paths(named)], "HOLDFAST_KUBECONFIG"
-    theirs = _paths(os.environ.get("KUBECONFIG") or _USUAL)
-    if wanted == EXISTING:
-        return [theirs], "HOLDFAST_PLATFORM"
-    own = [_file(own_platform())]
+        return _paths(named), "HOLDFAST_KUBECONFIG"
+    users = _paths(os.environ.get("KUBECONFIG") or _USUAL)
     if wanted:
-        return [own], "HOLDFAST_PLATFORM"
-    return [theirs, own], "KUBECONFIG" if os.environ.get("KUBECONFIG") else _USUAL
+        return users if wanted == EXISTING else [kubeconfig_of(wanted)], "HOLDFAST_PLATFORM"
+    return users, "KUBECONFIG" if os.environ.get("KUBECONFIG") else _USUAL
 
 
-def _owner(files: Sequence[Path], server: str = "") -> ClusterProvider | None:
-    """The platform of the project whose cluster this is, by its file or by its server."""
-    for own in map(clusters.by_name, clusters.OWN):
-        file = _file(own)
-        if [one.resolve() for one in files] == [file.resolve()]:
-            return own
-        if server and file.exists() and read([file]).access("").cluster["server"] == server:
-            return own
-    return None
-
-
-def _file(own: ClusterProvider) -> Path:
-    assert own.kubeconfig, "only an existing cluster has none"
-    return own.kubeconfig
+def _owner(files: Sequence[Path], server: str = "") -> str:
+    """Names the platform on which holdfast has made this cluster, known by its file or its server; else empty."""
+    for platform, kubeconfig in lab.installed().kubeconfigs().items():
+        if [file.resolve() for file in files] == [kubeconfig.resolve()]:
+            return platform
+        if server and kubeconfig.exists() and read([kubeconfig]).access("").cluster["server"] == server:
+            return platform
+    return ""
 
 
 def _paths(text: str) -> Sequence[Path]:

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.clusters.base import Archives, ClusterStatus, Need, NodeFaults
+from holdfast.base.errors import Refusal
+from holdfast.clusters.base import ClusterStatus, Need, NodeFaults
 from holdfast.kube.client import Cluster
 
 EXISTING = "existing"
@@ -22,25 +22,11 @@ class ExistingProvider:
     name: str = EXISTING
 
     @property
-    def kubeconfig(self) -> Path | None:
-        return None
-
-    @property
     def node_faults(self) -> NodeFaults | None:
         return None
 
     def _connect(self) -> Cluster:
         return Cluster.connect(self.files, self.context)
-
-    def up(self, nodes: int, archives: Archives = tuple) -> None:  # noqa: ARG002 - it is as it is
-        self._connect()
-
-    def down(self, *, purge: bool = False) -> None:  # noqa: ARG002
-        raise Refusal(
-            "This cluster is not holdfast's, so holdfast does not remove it.",
-            "`holdfast halt` reverts what the suite has left in it.",
-            ExitCode.UNSAFE_TARGET,
-        )
 
     def status(self) -> ClusterStatus:
         cluster = self._connect()

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
+from holdfast.clusters.asleep import AWAKE_SIZE
 from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
@@ -17,7 +18,6 @@ from holdfast.findings.finding import Finding, as_findings
 from holdfast.kube import Json, policies
 from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import is_finished
-from holdfast_lab.delivery import AWAKE_SIZE
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
 _NO_WORKLOADS = {*_KINDS.values(), "ReplicaSet", "Job", "Node"}  # as owners of pods

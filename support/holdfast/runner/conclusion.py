@@ -9,6 +9,7 @@ from pathlib import Path
 from holdfast.base.catalogue import Promise, document, promises
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import is_own
+from holdfast.clusters import lab
 from holdfast.report import first_page, folders, report
 from holdfast.report.catalogue_page import Breakage, Entry, render, write_page
 from holdfast.report.caveats import read_caveats
@@ -21,9 +22,6 @@ from holdfast.report.proofs import read_proofs
 from holdfast.report.summary import markdown, summary
 from holdfast.report.verdict import Judged, RunVerdict, judge, read_results
 from holdfast.runner.tags import promise_ids
-from holdfast_lab.sabotage import Sabotage
-from holdfast_lab.sabotage import catalogue as sabotages_of
-from holdfast_lab.systems import every
 
 _SUMMARY = "summary.md"
 _EARLIER_RUNS = 30  # that are looked through for the last word on a promise: about a month of nightly ones
@@ -119,7 +117,7 @@ def tell(run_dir: Path, verdict: RunVerdict) -> str:
 
 def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
     """The page: every promise with its scenarios, its last result, its sabotages and their last proofs."""
-    last, breakages = _last_words(names := scenarios_by_promise()), _sabotages()
+    last, sabotages = _last_words(names := scenarios_by_promise()), lab.installed().sabotages()
     entries, judged_now = [], {one.id for one in verdict.judged} if verdict else set()
     for promise in sorted(
         promises().values(), key=lambda one: one.id not in judged_now
@@ -127,7 +125,6 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
         now = verdict.of(promise.id) if verdict and promise.id in judged_now else None
         fresh = now is not None and now.state != "not checked"
         judged, run = (now, run_name) if fresh else last.get(promise.id, (now, ""))
-        own = [known for known in breakages if promise.id in known.must_fail]
         entries.append(
             Entry(
                 promise.id,
@@ -138,7 +135,7 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
                 names.get(promise.id, []),
                 judged,
                 run,
-                [Breakage(one.name, one.change) for one in own],
+                [Breakage(*sabotage) for sabotage in sabotages.get(promise.id, ())],
                 promise.tests,
             )
         )
@@ -170,10 +167,6 @@ def _last_words(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Judged, s
             if (judged := verdict.of(promise)).state != "not checked":
                 found.setdefault(promise, (judged, results.parent.name))
     return found
-
-
-def _sabotages() -> list[Sabotage]:
-    return [one for system in every() for one in sabotages_of(system).values()]
 
 
 def _checked(judged: Judged) -> bool:

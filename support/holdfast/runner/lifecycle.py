@@ -16,11 +16,12 @@ from holdfast.base.cleaning import raise_first
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.interrupts import is_stopping, put_off, raised
 from holdfast.base.limits import Limits
+from holdfast.base.progress import Steps
 from holdfast.base.settings import Settings, settings_from
 from holdfast.base.waiting import Unknown
 from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
 from holdfast.checks.maintenance import demand_node
-from holdfast.clusters import choice
+from holdfast.clusters import choice, lab, load_generator
 from holdfast.clusters.base import ClusterProvider
 from holdfast.clusters.choice import Choice
 from holdfast.clusters.existing import EXISTING
@@ -43,6 +44,7 @@ from holdfast.runner.equipment import install_observer, open_fault_session, sour
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.installations import installation_for
 from holdfast.runner.needs import Needs
+from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.subjects import Subject, for_every_subject, subject_of
 from holdfast.runner.tags import needs, promise_ids, waived
 from holdfast.scenario import interrupted
@@ -53,7 +55,6 @@ from holdfast.scenario.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
-from holdfast_lab import bring_up, optional, provision, systems
 
 _NUMBERS = itertools.count(1)  # of the scenarios of this process
 
@@ -64,21 +65,15 @@ def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
     Raises Refusal for profiles and limits that cannot be meant, and when a cluster has to be asked who lives
     there and does not answer.
     """
-    profiles = choice.settle_profiles(choice.settle(lambda line: sys.stdout.write(f"{line}\n")))
-    found = for_every_subject(features, profiles)
+    where = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
+    found, hooks = for_every_subject(features, choice.settle_profiles(where)), hooks_for(where.platform)
     for feature in found:
-        _skip_if_undelivered(feature)
+        if reason := hooks.why_undelivered(subject_of(feature).profile):
+            feature.subject = replace(subject_of(feature), missing=reason)
     asked = [subject_of(feature).missing for feature in found if order.chosen_tags([feature], config)]
     for reason in filter(None, dict.fromkeys(asked)):
         sys.stdout.write(f"Skipped: {reason}.\n")
     return found
-
-
-def _skip_if_undelivered(feature: Any) -> None:
-    """A set-up whose program could not be had was left out by `holdfast test`."""
-    subject = subject_of(feature)
-    for name in filter(None, map(bring_up.unavailable_part, systems.among([subject.profile]))):
-        feature.subject = replace(subject, missing=f"{subject.profile} {optional.why_absent(name)}")
 
 
 def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
@@ -106,7 +101,9 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
         suites[name] = Suite(
             settings, profile, cluster, where.platform, limits, observer, faults, stop=watch, left=left
         )
-    provision.catch_up([one for chosen in tags.values() for one in chosen], list(tags), cluster, where.platform)
+    scenarios = [scenario for chosen in tags.values() for scenario in chosen]
+    load_generator.build_if_needed(scenarios, cluster, Steps())
+    hooks_for(where.platform).catch_up(scenarios, list(tags))
     config.reporters.append(NothingRunGuard(config))
     write_environment(results_dir(), describe(suites, where))
     titles = ", ".join(suite.profile.title for suite in suites.values())
@@ -327,8 +324,8 @@ def refuse_absent_system(cluster: Cluster, profile: Profile, platform: ClusterPr
             "It has no such namespace: check `cluster.namespace` in the profile. "
             "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
         )
-        ours = None if platform.name == EXISTING else systems.living_in(namespace)
-        remedy = f"Run `uv run holdfast up {ours.option}`." if ours else foreign
+        command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
+        remedy = f"Run `uv run {command}`." if command else foreign
         raise Refusal(sentence, remedy, ExitCode.NO_PLATFORM) from error
     except ApiError as error:
         sentence = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'

@@ -9,8 +9,8 @@ from behave.model_type import Status
 
 from holdfast.base.errors import Skipped
 from holdfast.checks.places import why_no_zones
+from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
-from holdfast.clusters.existing import EXISTING
 from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import why_no_agent
@@ -21,11 +21,12 @@ from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedul
 from holdfast.profiles import Profile
 from holdfast.profiles.model import WorkloadSection
 from holdfast.profiles.stores import DATABASE
+from holdfast.programs import optional
 from holdfast.runner import netpol_preflight, rbac
+from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import Tag
 from holdfast.scenario.store_workload import component_of
 from holdfast.stores.store import KINDS
-from holdfast_lab import optional, systems
 
 T = TypeVar("T")
 
@@ -82,26 +83,15 @@ class Needs:
             "freezing": self._freezing,
             "growth": self._growth,
             "rollout": self._rollout,
-            "load_generator": lambda: self._once("load", self._load_generator),
+            "load_generator": lambda: optional.why_unavailable(optional.VEGETA),
         }
         if word in special:
             return special[word]()
         key, _, part = word.partition(".")
         if key in KINDS and part in KINDS[key].asks:
             return KINDS[key].asks[part](self._cluster, self._profile)
-        return self._profile.lacking(word) or self._delivered_without(need)
-
-    def _delivered_without(self, need: Tag) -> str:
-        """The profile of an example system names its optional programs also where they were not added."""
-        name = next((name for name, one in optional.PROGRAMS.items() if one.tag == need.name), "")
-        if not name:
-            return ""
-        notes = self._cluster.get("namespaces", self._profile.cluster.namespace)["metadata"].get("annotations") or {}
-        return optional.why_absent(name) if name in notes.get(systems.WITHOUT, "").split(",") else ""
-
-    @staticmethod
-    def _load_generator() -> str:
-        return optional.why_absent(optional.VEGETA) if optional.unavailable(optional.VEGETA) else ""
+        home = self._profile.cluster.namespace
+        return self._profile.lacking(word) or lab.installed().lacking(self._cluster, home, need.name)
 
     def _machines(self, number: int) -> str:
         fit = [body for body in self._nodes if is_schedulable(body) and (not is_reserved(body) or self._is_used(body))]
@@ -142,8 +132,7 @@ class Needs:
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
         except ApiError:
-            ours = self._platform.name != EXISTING
-            return optional.why_absent(optional.METRICS_SERVER) if ours else "there is no metrics API"
+            return hooks_for(self._platform).why_no_metrics()
         return ""
 
     def _network_policies(self) -> str:

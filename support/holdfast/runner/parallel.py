@@ -27,12 +27,11 @@ from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.lanes import Lanes, lanes_of, room_in
 from holdfast.runner.order import Order, Unit, is_chosen, order_of, seed_from
+from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.transfer import mark_lost, unpack
 from holdfast.runner.worker import Console, work
-from holdfast_lab import systems
-from holdfast_lab.capacity import SystemScheduler
 
 _FORK = multiprocessing.get_context("fork")
 _LAST_S = (
@@ -116,8 +115,7 @@ class _Crew:
 
     def __init__(self, runner: ParallelRunner, order: Order, where: choice.Choice) -> None:
         self._runner, self._config = runner, runner.config
-        everybody = [*systems.known(), *where.profiles]
-        self._profiles, self._room = where.profiles, SystemScheduler(where.platform, everybody=systems.among(everybody))
+        self._profiles, self._room = where.profiles, hooks_for(where.platform).scheduler(where.profiles)
         self._beside, self._alone = deque(order.beside), deque(order.alone)
         self._jobs = max(1, int(self._config.jobs))
         self._workers: list[_Worker] = []

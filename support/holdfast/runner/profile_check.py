@@ -11,6 +11,8 @@ from typing import Any, TypeVar
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
+from holdfast.clusters import lab
+from holdfast.clusters.asleep import is_asleep
 from holdfast.clusters.base import ClusterProvider
 from holdfast.discovery.declared import declared_in
 from holdfast.discovery.namespace import Namespace, at_once, listed, read
@@ -34,8 +36,6 @@ from holdfast.runner.subjects import Subject, subjects_of
 from holdfast.runner.tags import Tag, needs, promise_ids, waived
 from holdfast.scenario.services import Addresses
 from holdfast.scenario.workloads import Parts, PartState
-from holdfast_lab.delivery import is_asleep
-from holdfast_lab.systems import living_in
 
 _WITHIN_S = 60.0  # seconds after which a cluster counts as not answering; one that is well takes a few
 _STAGE_S = 20.0  # for what is asked at once: who does not answer by then is named, and does not hold up the rest
@@ -142,7 +142,6 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
     parts = Parts(cluster, found)
     states = {word: _or_error(partial(parts.state, word)) for word in found.entries}
     asleep = is_asleep(cluster, home)
-    ours = living_in(home) if asleep else None
     wrong = {word: _complaints(state, asleep=asleep) for word, state in states.items()}
     wrong |= {what: _or_error(question) for what, question in _questions(cluster, found, parts, asleep=asleep)}
     ways = {
@@ -159,7 +158,7 @@ def _look(live: Cluster, platform: ClusterProvider, name: str, profile: Profile)
     around = read(cluster, home)
     return Checked(
         present=[word for word in states if not (wrong[word] or ways.get(word))],
-        asleep=f"holdfast up {ours.option}" if ours else "",
+        asleep=lab.installed().up_command(home) if asleep else "",
         differences=list(dict.fromkeys(text for what, told in wrong.items() for text in _told(what, told))),
         chosen=chosen,
         skipped=skipped,

@@ -5,23 +5,20 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from collections.abc import Callable, Mapping, Sequence, Set
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from holdfast.base import interrupts, locks
+from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import features_of, unreadable
-from holdfast.base.paths import is_own, workspace_dir
+from holdfast.base.feature_files import unreadable
+from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import settings_from
 from holdfast.base.stops import BECAUSE
 from holdfast.checks.quota.during_run import use_measured
 from holdfast.clusters import choice
-from holdfast.clusters.existing import EXISTING
-from holdfast.kube import ApiError
-from holdfast.profiles import USUAL, Profile, load_profile
 from holdfast.report import folders as places
 from holdfast.report import junit, report
 from holdfast.report.attempts import red_results
@@ -29,13 +26,12 @@ from holdfast.report.catalogue_page import write_page
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import messages, warning
 from holdfast.report.dead_workers import report_run
-from holdfast.report.labels import system_of
 from holdfast.report.summary import post
 from holdfast.report.verdict import RunVerdict, last_told
 from holdfast.runner import conclusion, rerun, workspace
-from holdfast.runner.order import SEED_VARIABLE, chosen_tags
+from holdfast.runner.order import SEED_VARIABLE
 from holdfast.runner.reading import selection
-from holdfast_lab import bring_up, provision, systems
+from holdfast.runner.run_hooks import RunRequest, hooks_for
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
 
@@ -101,19 +97,14 @@ def _test(
 ) -> tuple[int, Path]:
     """The exit code, and the folder of the run."""
     settings = settings_from()
-    last, folders = rerun.last_run() if failed else (None, _folders(arguments))
+    last, red_folders = rerun.last_run() if failed else (None, None)
     named = places.named_run_dir()
     places.refuse_unwritable()
     if named and not failed and any((named / "results").glob("*-result.json")):
         sentence = f"{places.RUN_DIR_VARIABLE} names {named}, which holds the results of another run."
         raise Refusal(sentence, "Name a new folder, or continue that run with --failed.", ExitCode.USAGE)
     where = choice.settle(steps.say)
-    platform = where.platform
-    with locks.cluster_for(f"the run {settings.run}", platform.name, steps.say):
-        if not failed:  # what was red had its programs
-            provision.add_programs(provision.chosen_scenarios(arguments, _profiles(where).values()), platform, steps)
-        meanwhile = tuple if platform.name == EXISTING else _install_renderer
-        bring_up.up(lambda: _needed(where, folders), nodes, platform, steps, meanwhile)
+    with hooks_for(where.platform).prepared(where, RunRequest(settings.run, arguments, nodes, red_folders), steps):
         run_dir = last or named or places.new_run_dir(settings.run)
         run_dir.mkdir(parents=True, exist_ok=True)
         environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
@@ -140,12 +131,6 @@ def _junit_file(config: Any) -> Path:
     return workspace_dir() / str(config.junit_directory) / junit.FILE
 
 
-def _install_renderer() -> None:
-    """What fails here is tried again, and told, when the report is built."""
-    with suppress(Refusal):
-        report.install()
-
-
 def _notify(address: str, text: str, steps: Steps) -> None:
     """A webhook that fails does not change the outcome."""
     if address and (why := post(text, address)):
@@ -158,7 +143,7 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
     INTERRUPTED when the run was stopped by a signal; behave has cleaned up then.
     """
     command = [sys.executable, "-m", "behave", *selection.checked(arguments)]
-    variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid()), locks.HELD_VARIABLE: "1"}
+    variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
     process = subprocess.Popen(command, cwd=workspace_dir(), env=variables, process_group=0)
     code, interrupted = interrupts.wait_for(process)
     return ExitCode.INTERRUPTED if interrupted else code
@@ -207,31 +192,6 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
         built = conclusion.build_report(run_dir, verdict)
     _tell(verdict, run_dir, built, steps)
     return code
-
-
-def _folders(arguments: Sequence[str]) -> set[str]:
-    """The folders of the features of which behave will choose scenarios with these arguments."""
-    config = selection.settings_of(arguments)
-    found = [*features_of(), *selection.named_features(arguments)]
-    return {rerun.OWN if is_own(file) else system_of(str(file)) for file, one in found if chosen_tags([one], config)}
-
-
-def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
-    try:
-        return choice.settle_profiles(where)
-    except Refusal:  # the cluster is still to be brought up
-        return {USUAL: load_profile(USUAL)}
-
-
-def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.ExampleSystem]:
-    """The reference systems and set-ups that promise one of these folders of features."""
-    promising = {name: one for name, one in _profiles(where).items() if folders & {*one.promises, rerun.OWN}}
-    named = [word for name, one in promising.items() for word in (name, *one.promises)]
-    namespaces = {one.cluster.namespace for one in promising.values()}
-    if namespaces - {one.namespace for one in systems.among(named)} and where.platform.name != EXISTING:
-        with suppress(Refusal, ApiError):  # a set-up that a user's profile describes must not be put to sleep
-            named += [name for name, home in systems.delivered(where.connect()).items() if home in namespaces]
-    return systems.among(named)
 
 
 def _tell_unreadable(steps: Steps) -> None:

@@ -20,7 +20,7 @@ _SCRATCH = 'FROM scratch\nENV PATH="/usr/local/bin:/usr/bin:/bin"\n'  # for a st
 
 @dataclass(frozen=True)
 class Compiled:
-    """The Route that builds from source."""
+    """The InstallRoute that builds from source."""
 
     folders: Folders
     name: ClassVar[str] = "compiled"

@@ -14,6 +14,7 @@ from holdfast.base.locks import alone
 from holdfast.base.progress import Steps
 from holdfast.clusters.base import Need
 from holdfast.programs.commands import CommandFailed, run
+from holdfast.programs.go import memory_gib as memory_gib
 from holdfast_lab.embedded.layout import RUN_DIR, Folders
 
 # Debian package -> the program by which its presence is known.
@@ -134,11 +135,6 @@ def ulimits() -> list[str]:
 def cgroup_version() -> int:
     """2 if the unified hierarchy is mounted at /sys/fs/cgroup, else 1 (also in hybrid mode)."""
     return 2 if Path("/sys/fs/cgroup/cgroup.controllers").exists() else 1
-
-
-def memory_gib() -> float:
-    """The host's memory in GiB."""
-    return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
 
 
 def needs(folders: Folders) -> list[Need]:

@@ -12,11 +12,10 @@ import yaml
 
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
-from holdfast.clusters import choice
 from holdfast.report import folders
 from holdfast.report.verdict import read_results
 from holdfast_examples.jewelry_shop.binding.shops import description, new_people
-from holdfast_lab import delivery, kubectl, systems
+from holdfast_lab import commands, delivery, kubectl, systems
 from holdfast_lab.sabotage import Saboteur, catalogue
 from support.tests.acceptance.conftest import BEHAVE, Ran, Run, ask_database
 
@@ -27,13 +26,13 @@ PUBLISHED = project_dir() / SHUT.profile
 
 
 def in_the_shop(*words: str, stdin: str | None = None) -> str:
-    return kubectl.run(choice.own_platform(), ["--namespace", SHOP.namespace, *words], stdin=stdin)
+    return kubectl.run(commands.own_platform(), ["--namespace", SHOP.namespace, *words], stdin=stdin)
 
 
 @pytest.fixture(scope="module", autouse=True)
 def _doors_shut() -> Iterator[None]:
-    delivery.deliver(SHOP, choice.own_platform(), Steps())
-    saboteur = Saboteur(SHOP, choice.own_platform(), Steps())
+    delivery.deliver(SHOP, commands.own_platform(), Steps())
+    saboteur = Saboteur(SHOP, commands.own_platform(), Steps())
     saboteur.apply(SHUT)
     yield
     saboteur.remove(SHUT)

@@ -12,7 +12,7 @@ import pytest
 from holdfast.base.progress import Steps
 from holdfast.clusters import choice
 from holdfast.clusters.base import ClusterProvider
-from holdfast_lab import delivery, kubectl, systems
+from holdfast_lab import commands, delivery, kubectl, systems
 from holdfast_lab.sabotage import Saboteur, catalogue
 from support.tests import parts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, SYSTEMS, Run
@@ -23,7 +23,7 @@ ROOMS = systems.ExampleSystem("two-rooms", SYSTEMS)
 
 @pytest.fixture(scope="module")
 def platform() -> Iterator[ClusterProvider]:
-    chosen = choice.own_platform()
+    chosen = commands.own_platform()
     yield chosen
     delivery.remove(ROOMS, chosen)
 

@@ -11,7 +11,7 @@ from statistics import median
 
 from holdfast.clusters import choice
 from holdfast.profiles.systems import SYSTEMS
-from holdfast_lab import kubectl
+from holdfast_lab import kubectl, platforms
 from support.tests.bench.rival import chaos_toolkit, incomplete_for
 from support.tests.bench.timed import BEHAVE, HOLDFAST, Timed, timed
 
@@ -42,7 +42,7 @@ def warm(name: str) -> None:
 
 def killed() -> Iterator[str]:
     warm("patroni")
-    platform = choice.settle(lambda _: None).platform
+    platform = platforms.by_name(choice.settle(lambda _: None).platform.name)
     command = f"{kubectl.program(platform)} --kubeconfig {platform.kubeconfig}"
     runs, away, rival = [], [], []
     for _ in range(_ROUNDS):

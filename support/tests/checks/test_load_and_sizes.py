@@ -32,8 +32,8 @@ from holdfast.observer import load as loading
 from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, together
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import Source
+from holdfast.programs import go_build
 from holdfast.scenario.workloads import Workload, read_pod
-from holdfast_lab.embedded import programs
 from support.tests.checks.test_autoscaler import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
 from support.tests.fakes.faults_fakes import FakeCluster, machine
@@ -134,7 +134,7 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
             (given / name).write_bytes(base64.b64decode(part))
 
     monkeypatch.setattr(cluster, "apply", apply, raising=False)
-    monkeypatch.setattr(programs, "build", lambda *_: program)
+    monkeypatch.setattr(go_build, "build", lambda *_: program)
     monkeypatch.setattr(load_generator, "_PART", 1000)
     cluster.put("nodes", machine("off", ready=False))
     with pytest.raises(Refusal, match="No node can run"):

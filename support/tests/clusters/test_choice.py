@@ -29,7 +29,7 @@ from holdfast.profiles import files, load_profile
 from holdfast.report import folders
 from holdfast.runner import lifecycle, run
 from holdfast.runner.reading import selection
-from holdfast_lab import delivery, kubectl, provision
+from holdfast_lab import commands, delivery, hooks, kubectl, provision, systems
 from holdfast_lab.docker import DockerProvider
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.runner.test_parallel import PARALLEL, behave, project
@@ -41,7 +41,7 @@ class _Api(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.asked.append(self.path)  # type: ignore[attr-defined]
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        body = json.dumps({"items": [], "metadata": {}, "status": {"allowed": True}}).encode()
+        body = json.dumps({"items": [], "metadata": {}, "status": {"allowed": True}, "gitVersion": "v1"}).encode()
         self.send_response(404 if "/namespaces/jewelry-shop" in self.path else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -139,7 +139,7 @@ WAYS = {
 
 _READ_ONCE = cache(files.read)  # a profile is long
 # These parse every shipped feature anew in each working directory.
-_CHECKED_ONCE, _FOLDERS_ONCE = cache(selection.refuse_mistakes), cache(run._folders)
+_CHECKED_ONCE, _FOLDERS_ONCE = cache(selection.refuse_mistakes), cache(hooks._folders)
 
 
 def _behave() -> int:
@@ -158,11 +158,12 @@ def _child(arguments: Any, environment: dict[str, str]) -> int:
     return ExitCode.NOTHING_RUN
 
 
-def _become(program: Path, words: list[str], environment: dict[str, str]) -> None:
+def _become(program: Path, words: list[str], environment: dict[str, str]) -> int:
     """Stands in for kubectl: says which cluster it would ask."""
     files = [Path(file) for file in environment["KUBECONFIG"].split(":")]
     access = read(files).access(words[words.index("--context") + 1])
     sys.stdout.write(f"context {access.context} at {access.cluster['server']}\n")
+    return 0
 
 
 COMMANDS: dict[str, Callable[[], int]] = {
@@ -185,7 +186,7 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
 ) -> None:
     monkeypatch.setattr(profiles, "read", _READ_ONCE)
     monkeypatch.setattr(selection, "refuse_mistakes", lambda words: _CHECKED_ONCE(tuple(words)))
-    monkeypatch.setattr(run, "_folders", lambda words: _FOLDERS_ONCE(tuple(words)))
+    monkeypatch.setattr(hooks, "_folders", lambda words: _FOLDERS_ONCE(tuple(words)))
     monkeypatch.setattr(run, "behave", _child)
     monkeypatch.setattr(run.report, "install", lambda: None)
     monkeypatch.setattr(folders, "new_run_dir", lambda _: home)
@@ -248,7 +249,7 @@ def test_a_choice_that_is_settled_outlives_a_change_of_the_current_context(home:
 def test_whoever_is_delivered_is_tested_unless_somebody_is_named(
     home: Path, monkeypatch: pytest.MonkeyPatch, named: str, living: dict[str, str], tested: list[str]
 ) -> None:
-    monkeypatch.setattr(choice, "delivered", lambda _: living)
+    monkeypatch.setattr(systems, "delivered", lambda _: living)
     monkeypatch.setattr(choice, "known_profiles", lambda: ["hello-dd", "jewelry-shop"])
     monkeypatch.setattr(choice, "load_profile", lambda _: load_profile("jewelry-shop"))
     monkeypatch.setattr(choice.Choice, "connect", lambda *_: None)
@@ -354,20 +355,20 @@ def test_the_cluster_around_a_pod_is_asked_only_on_request(home: Path, monkeypat
 
 def test_up_and_down_work_on_the_own_cluster_and_up_says_where_others_go(home: Path, far: Stub) -> None:
     far.write(home / ".kube/config")
-    own = choice.own_platform()
+    own = commands.own_platform()
     assert own.name == "embedded"
-    assert choice.elsewhere(own) == (
+    assert commands.elsewhere(own) == (
         f"Other commands go to another cluster (context far at {far.server}, because ~/.kube/config says so). "
         "HOLDFAST_PLATFORM=embedded chooses this one."
     )
     far.write(home / ".kube/config", current=False)
     (home / "state/kubeconfig").unlink()
-    assert choice.elsewhere(own) == "", "it is the one that is about to be made"
+    assert commands.elsewhere(own) == "", "it is the one that is about to be made"
     os.environ["HOLDFAST_PLATFORM"] = "embedded"
-    assert choice.elsewhere(own) == ""
+    assert commands.elsewhere(own) == ""
     os.environ["HOLDFAST_PLATFORM"] = "existing"
     with pytest.raises(Refusal, match="neither makes nor removes"):
-        choice.own_platform()
+        commands.own_platform()
 
 
 def test_doctor_ends_with_the_code_of_what_is_missing(home: Path, capsys: pytest.CaptureFixture[str]) -> None:

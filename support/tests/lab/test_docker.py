@@ -10,9 +10,8 @@ import pytest
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.clusters import choice
 from holdfast.clusters.base import ImageArchive
-from holdfast_lab import docker
+from holdfast_lab import commands, docker
 from holdfast_lab.docker import K3D, KIND, ClusterTool, DockerEngine, DockerProvider
 from holdfast_lab.embedded import platform_images
 
@@ -157,6 +156,6 @@ def test_the_platform_is_one_that_the_machine_is_equipped_for(
     monkeypatch.setenv("HOLDFAST_STATE", str(tmp_path))
     monkeypatch.delenv("HOLDFAST_PLATFORM", raising=False)
     monkeypatch.setattr("shutil.which", lambda tool: tool if tool in installed else None)
-    assert choice.own_platform().name == chosen
+    assert commands.own_platform().name == chosen
     (tmp_path / "kubeconfig").touch()
-    assert choice.own_platform().name == "embedded", "a cluster that is there already is not forsaken"
+    assert commands.own_platform().name == "embedded", "a cluster that is there already is not forsaken"

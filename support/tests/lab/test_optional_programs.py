@@ -8,16 +8,20 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import Steps
+from holdfast.clusters import load_generator
+from holdfast.clusters.load_generator import VEGETA
 from holdfast.profiles import load_profile
-from holdfast.runner import lifecycle
+from holdfast.programs import go
+from holdfast.programs.optional import VARIABLE, needed_by
 from holdfast.runner.needs import Needs
-from holdfast.runner.subjects import Subject
 from holdfast.runner.tags import find
-from holdfast_lab import bring_up, optional, provision, systems
-from holdfast_lab.embedded import go, programs, system_images
+from holdfast_lab import ADDABLE, WITHOUT, bring_up, optional, provision
+from holdfast_lab.embedded import programs, system_images
 from holdfast_lab.embedded.layout import Folders
+from holdfast_lab.hooks import LabHooks
 from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests import pins
+from support.tests.fakes.faults_fakes import machine
 from support.tests.patience import HUNG_S
 
 REFUSED = "github.com/tsenart/vegeta/v12"
@@ -26,11 +30,11 @@ REFUSED = "github.com/tsenart/vegeta/v12"
 @pytest.fixture(autouse=True)
 def _nothing_added(tmp_path, monkeypatch):
     monkeypatch.setenv("HOLDFAST_CACHE", str(tmp_path / "cache"))
-    monkeypatch.setenv(optional.VARIABLE, "")
+    monkeypatch.setenv(VARIABLE, "")
 
 
 def add(name):
-    built = programs.path_of(optional.PROGRAMS[name].program, Folders.of_user())
+    built = programs.path_of(optional.PROGRAMS[name], Folders.of_user())
     built.parent.mkdir(parents=True, exist_ok=True)
     built.touch()
 
@@ -40,7 +44,7 @@ def go_on_the_path(tmp_path_factory):
     """Fetched once, and not into the empty cache of each test."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOLDFAST_CACHE", str(cache := tmp_path_factory.mktemp("go")))
-        found = go.Go.for_module(programs.VEGETA.source, cache, Steps()).program
+        found = go.Go.for_module(VEGETA.source, cache, Steps()).program
         patch.undo()
         patch.setenv("PATH", str(found.parent), prepend=":")
         yield
@@ -79,12 +83,13 @@ def proxy(request, monkeypatch, go_on_the_path):
     ("proxy", "why"), [(403, "403 Forbidden"), (404, "404 Not Found"), (502, "502 Bad Gateway")], indirect=["proxy"]
 )
 def test_a_refused_module_is_named_while_the_others_still_hang_and_asked_for_once(proxy, why, capsys):
-    over, asked = proxy
-    optional.add([optional.VEGETA], Steps())
+    (over, asked), cluster = proxy, MagicMock()
+    cluster.list.return_value = [machine("one") | {"metadata": {"labels": {"kubernetes.io/arch": "amd64"}}}]
+    load_generator.build_if_needed([{"needs.load_generator"}], cluster, Steps())
     assert not over.is_set()
     assert f"the Go module proxy refuses {REFUSED}@v12.13.0 ({why})" in capsys.readouterr().err
     assert REFUSED in Needs(MagicMock(), MagicMock(), MagicMock()).lacking([find("needs.load_generator")])
-    optional.add([optional.VEGETA], Steps())
+    load_generator.build_if_needed([{"needs.load_generator"}], cluster, Steps())
     assert sum(REFUSED in path for path in asked) == 1
 
 
@@ -105,7 +110,7 @@ def test_a_module_is_not_given_up_while_go_has_another_source_for_it(proxies, st
 
 def test_the_check_of_pins_names_every_module_that_is_gone(proxy, tmp_path):
     proxy[0].set()
-    source = pins.go_modules(programs.VEGETA.source, "later", tmp_path)
+    source = pins.go_modules(VEGETA.source, "later", tmp_path)
     assert len(source.gone) == source.pins > 1
     assert [one for one in source.gone if one.startswith(f"{REFUSED}@v12.13.0: ") and "403" in one]
 
@@ -118,13 +123,14 @@ def test_the_check_of_pins_names_every_module_that_is_gone(proxy, tmp_path):
         ("jewelry-shop", ["features/jewelry-shop/selling"], []),
         ("jewelry-shop", ["--tags", "@JS-851"], ["metrics-server"]),
         ("jewelry-shop", [], ["metrics-server", "vegeta"]),
-        ("hello-dd", [], ["vegeta", "jaeger"]),
+        ("hello-dd", [], ["jaeger", "vegeta"]),
         ("bud-stack", ["--tags", "@smoke"], []),
         ("bud-stack", [], ["dapr"]),
     ],
 )
 def test_a_run_beyond_the_smoke_fetches_what_its_scenarios_need(profile, words, needed):
-    assert optional.needed_by(provision.chosen_scenarios(words, [load_profile(profile)])) == needed
+    scenarios = provision.chosen_scenarios(words, [load_profile(profile)])
+    assert needed_by(scenarios, {**ADDABLE, "vegeta": "needs.load_generator"}) == needed
 
 
 @pytest.mark.parametrize(("system", "name"), [("hello-dd", "jaeger"), ("bud-stack", "dapr")])
@@ -153,19 +159,16 @@ def test_a_scenario_is_skipped_with_the_command_that_adds_its_program(profile, t
     needs = Needs(cluster, MagicMock(), load_profile(profile))
     cluster.get.return_value = {"metadata": {}}
     assert needs.lacking([find(tag)]) == ""
-    cluster.get.return_value = {"metadata": {"annotations": {systems.WITHOUT: name}}}
+    cluster.get.return_value = {"metadata": {"annotations": {WITHOUT: name}}}
     assert f"`holdfast up --add {name}`" in needs.lacking([find(tag)])
 
 
 def test_a_set_up_whose_program_cannot_be_had_is_skipped_and_the_others_run(proxy):
     proxy[0].set()
     cnpg, patroni = ExampleSystem("cnpg", SETUPS), ExampleSystem("patroni", SETUPS)
-    assert bring_up.deliverable([cnpg, patroni], MagicMock(), Steps()) == [patroni]
-    features = [MagicMock(subject=Subject(name)) for name in ("cnpg", "patroni")]
-    for feature in features:
-        lifecycle._skip_if_undelivered(feature)
-    assert "cnpg cannot be built: the Go module proxy refuses" in features[0].subject.missing
-    assert features[1].subject.missing == ""
+    assert bring_up.deliverable([cnpg, patroni], Steps()) == [patroni]
+    assert "cnpg cannot be built: the Go module proxy refuses" in LabHooks(MagicMock()).why_undelivered("cnpg")
+    assert LabHooks(MagicMock()).why_undelivered("patroni") == ""
     with pytest.raises(Refusal, match="proxy refuses") as refused:
-        bring_up.deliverable([cnpg], MagicMock(), Steps())
+        bring_up.deliverable([cnpg], Steps())
     assert refused.value.exit_code == ExitCode.BUILD_FAILED

@@ -7,8 +7,7 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import Steps
 from holdfast.profiles import load_profile
-from holdfast.runner import run
-from holdfast_lab import delivery, kubectl, systems
+from holdfast_lab import delivery, hooks, kubectl, systems
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import LABEL, SETUPS, ExampleSystem
 from support.tests.lab.test_delivery import FakeKubectl
@@ -47,6 +46,6 @@ def test_a_namespace_is_not_removed_with_a_guest_in_it(asked):
 
 @pytest.mark.parametrize(("delivered", "awake"), [({"patroni": "databases"}, [PATRONI]), ({}, [])])
 def test_a_setup_stays_awake_for_a_profile_of_its_namespace(monkeypatch, delivered, awake):
-    monkeypatch.setattr(run, "_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
+    monkeypatch.setattr(hooks, "_profiles", lambda _: {"orders.yaml": load_profile("patroni")})
     monkeypatch.setattr(systems, "delivered", lambda _: delivered)
-    assert run._needed(MagicMock(), {"postgres"}) == awake
+    assert hooks._needed(MagicMock(), {"postgres"}) == awake

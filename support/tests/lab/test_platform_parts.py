@@ -12,10 +12,11 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.clusters import by_name
 from holdfast.clusters.base import ImageArchive
 from holdfast.programs import cache, commands
 from holdfast.programs.commands import CommandFailed
+from holdfast_lab import kubeconfigs, platforms
+from holdfast_lab.commands import own_platform
 from holdfast_lab.embedded import host, kubeadm, network, readiness
 from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.layout import EmbeddedNode, Folders
@@ -94,9 +95,14 @@ def test_nodes_have_fixed_names_and_addresses() -> None:
     assert (EmbeddedNode(2).name, EmbeddedNode(2).address) == ("holdfast-2", "198.18.0.12")
 
 
-def test_an_unknown_platform_is_refused() -> None:
+def test_the_library_is_told_the_kubeconfig_that_each_provider_writes() -> None:
+    assert {provider.name: provider.kubeconfig for provider in map(platforms.by_name, kubeconfigs())} == kubeconfigs()
+
+
+def test_an_unknown_platform_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HOLDFAST_PLATFORM", "moon")
     with pytest.raises(Refusal, match="k3d, kind, embedded, existing"):
-        by_name("moon")
+        own_platform()
 
 
 def test_a_failed_command_says_its_last_words() -> None:

@@ -9,9 +9,9 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import Steps
+from holdfast.programs import go as golang
 from holdfast.programs import toolchain
 from holdfast.programs.commands import CommandFailed
-from holdfast_lab.embedded import go as golang
 from holdfast_lab.embedded import programs
 from holdfast_lab.embedded.layout import Folders
 

@@ -11,15 +11,15 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base import locks
 from holdfast.base.errors import Refusal
 from holdfast.cli import main
 from holdfast.clusters import choice
 from holdfast.report import folders
 from holdfast.runner import run
-from holdfast_lab import bring_up, delivery, prove
+from holdfast_lab import bring_up, delivery, platforms, prove, reservation, systems
+from holdfast_lab.plugin import LAB
 from holdfast_lab.prove import PromiseOutcome, judge, judge_harmless, outcomes, runs, variants
-from holdfast_lab.sabotage import Sabotage
+from holdfast_lab.sabotage import Sabotage, catalogue
 from support.tests.acceptance.conftest import SYSTEMS
 
 BROKEN = Sabotage("JS-S-99", "stock is kept", "live", ["JS-206"], "stock unchanged after a confirmed sale")
@@ -135,7 +135,8 @@ def told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     monkeypatch.setattr(delivery, "restore_sizes", lambda _: None)
     monkeypatch.setattr(bring_up, "add", lambda names, *_: found.extend(f"add {name}" for name in names))
     monkeypatch.setattr(choice, "settle", MagicMock())
-    monkeypatch.setattr(locks, "cluster_for", lambda *_: nullcontext())
+    monkeypatch.setattr(platforms, "by_name", MagicMock())
+    monkeypatch.setattr(reservation, "reserved_for", lambda *_: nullcontext())
     monkeypatch.setattr(folders, "new_run_dir", lambda _: tmp_path)
     monkeypatch.setattr(prove, "keep_proof", lambda *proof: found.append(f"proof {proof}"))
 
@@ -173,3 +174,11 @@ def test_when_several_together_are_red_each_is_to_be_tried_alone(
     said = capsys.readouterr().err
     assert 'holdfast prove JS-H-12 --tags "@JS-206"; holdfast prove JS-H-06 --tags "@JS-206"' in said
     assert not [one for one in told if one.startswith("proof")], "nobody knows which of them it was"
+
+
+def test_the_catalogue_of_promises_lists_every_sabotage_that_can_be_proved() -> None:
+    expected: dict[str, list[tuple[str, str]]] = {}
+    for sabotage in (sabotage for system in systems.every() for sabotage in catalogue(system).values()):
+        for promise in sabotage.must_fail:
+            expected.setdefault(promise, []).append((sabotage.name, sabotage.change))
+    assert LAB.sabotages() == expected != {}

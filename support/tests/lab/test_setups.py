@@ -15,6 +15,7 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.progress import Steps
 from holdfast.clusters import choice
+from holdfast.clusters.asleep import AWAKE_SIZE
 from holdfast.clusters.base import ClusterStatus
 from holdfast.profiles import known_profiles, load_profile
 from holdfast.profiles.actions import placeholders
@@ -191,7 +192,7 @@ def test_the_status_says_who_is_there_and_who_sleeps(
 ) -> None:
     where = MagicMock()
     where.platform.status.return_value = ClusterStatus("embedded", running=True, summary="ready")
-    sleeping = {"metadata": {"annotations": {delivery.AWAKE_SIZE: "3"}}}
+    sleeping = {"metadata": {"annotations": {AWAKE_SIZE: "3"}}}
     where.connect().list = lambda kind, namespace: [sleeping] if namespace == "databases" else []
     monkeypatch.setattr("holdfast.observer.agents.open_observer", lambda _: [])
     monkeypatch.setattr("holdfast.faults.intents.read_all", lambda _: [MagicMock(run="r1", target="db-0")])

@@ -7,7 +7,9 @@ from typing import Any
 import pytest
 
 from holdfast.base.progress import Steps
+from holdfast.clusters.asleep import AWAKE_SIZE
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.runner.run_hooks import hooks_for
 from holdfast_lab import delivery
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import LABEL
@@ -29,7 +31,7 @@ def _workload_of(name: str, size: int, **annotations: str) -> dict[str, Any]:
 def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
     asked.workloads = [
         _workload_of("hall", 2),
-        _workload_of("attic", 0, **{delivery.AWAKE_SIZE: "3"}),
+        _workload_of("attic", 0, **{AWAKE_SIZE: "3"}),
         _workload_of("guest", 1),
     ]
     delivery.put_to_sleep([ROOMS], EmbeddedProvider(), Steps())
@@ -41,7 +43,7 @@ def test_who_is_put_to_sleep_keeps_his_size_in_mind(asked: FakeKubectl) -> None:
 
 def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(delivery._Delivery, "wait", lambda one: asked.asked.append(f"(waited for {one.system.name})"))
-    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
+    asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"}), _workload_of("attic", 1)]
     delivery.wake([ROOMS], EmbeddedProvider(), Steps())
     patches = [words for words in asked.asked if " patch " in words]
     assert len(patches) == 1
@@ -53,14 +55,14 @@ def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: p
 
 
 def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
+    asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
     monkeypatch.setattr(delivery._Delivery, "_parts", [])
     one = delivery._Delivery(ROOMS, EmbeddedProvider())
     assert (one.not_ready(), one.not_ready(awake=True)) == ([], ["hall is asleep"])
 
 
 def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked.workloads = [_workload_of("hall", 0, **{delivery.AWAKE_SIZE: "2"})]
+    asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
 
     def look(_: object) -> bool:
         asked.asked.append("(looked)")
@@ -76,6 +78,7 @@ def test_a_delivery_wakes_before_it_looks(asked: FakeKubectl, monkeypatch: pytes
 
 def test_on_a_platform_that_is_not_ours_nothing_is_put_to_sleep(asked: FakeKubectl) -> None:
     asked.workloads = [_workload_of("hall", 2)]
-    with delivery.only_awake(SHOP, ExistingProvider([], ""), Steps()):
-        delivery.put_to_sleep([ROOMS], ExistingProvider([], ""), Steps())
+    scheduler = hooks_for(ExistingProvider([], "")).scheduler([SHOP.name, ROOMS.name])
+    scheduler.make_for(SHOP.namespace)
+    scheduler.give_back()
     assert asked.asked == []

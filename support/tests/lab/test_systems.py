@@ -16,7 +16,6 @@ from holdfast.profiles import load_profile
 from holdfast_lab import delivery, systems
 from holdfast_lab.embedded import images, programs, system_images
 from holdfast_lab.embedded.layout import Folders
-from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.systems import ExampleSystem
 from support.tests.acceptance.conftest import SYSTEMS
 
@@ -63,7 +62,7 @@ def test_common_images_are_archives_of_their_own(monkeypatch: pytest.MonkeyPatch
 
     monkeypatch.setattr(images, "archive", built)
     shop = [ExampleSystem("jewelry-shop")]
-    found = delivery.archives(shop * 2, EmbeddedProvider(), Steps())
+    found = delivery.archives(shop * 2, Steps())
     assert [archive.family for archive in found] == ["observer", "common-postgres", "common-redis", "jewelry-shop"]
     assert system_images.archives(ExampleSystem("two-rooms", SYSTEMS).folder, Steps()) == []
 

@@ -4,7 +4,8 @@ import copy
 
 import pytest
 
-from holdfast_lab.delivery import AWAKE_SIZE, STAMP
+from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast_lab.delivery import STAMP
 from support.tests.acceptance.harm.comparison import NEIGHBOUR, differences, excused, redelivered, states
 from support.tests.acceptance.harm.watch import may_inject
 

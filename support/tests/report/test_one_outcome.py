@@ -48,7 +48,7 @@ def result(status: str, promise: str = "WB-101") -> dict[str, object]:
 @pytest.fixture
 def test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, chat: str) -> Test:  # noqa: F811
     """`holdfast test` after a green run, without a cluster and a renderer; behave ends as it is told."""
-    for name in ("choice", "provision", "bring_up", "locks"):
+    for name in ("choice", "hooks_for"):
         monkeypatch.setattr(run, name, MagicMock())
     monkeypatch.setattr(run, "use_measured", lambda *_: contextlib.nullcontext())
     for module in (folders, changes):
@@ -107,7 +107,7 @@ def test_a_feature_with_a_mistake_is_refused_before_a_cluster_is_made(test: Test
     ended = test(0, result("passed"), str(file))
     assert (ended.code, ended.red_in_junit) == (ExitCode.USAGE, 1)
     assert all('"Than c" is read as description' in words for words in (ended.summary, ended.chat[0]))
-    assert not run.bring_up.up.called  # type: ignore[attr-defined]
+    assert not run.hooks_for.called  # type: ignore[attr-defined]
 
 
 def test_the_chat_has_the_verdict_also_without_a_report(test: Test, monkeypatch: pytest.MonkeyPatch) -> None:

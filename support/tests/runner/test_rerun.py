@@ -134,7 +134,6 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
 
     monkeypatch.setattr(folders, "workspace_dir", lambda: home)
     monkeypatch.setattr(command, "choice", MagicMock(settle=lambda _: where, settle_profiles=lambda _: {}))
-    monkeypatch.setattr(command, "bring_up", MagicMock())
     monkeypatch.setattr(command, "behave", at_home)
     monkeypatch.setattr(command, "post", lambda text, _: told.append(text))
     monkeypatch.setattr(report, "build_run", lambda folder, **_: folder)  # Allure takes seconds

@@ -4,8 +4,9 @@ import hashlib
 import json
 from fnmatch import fnmatchcase
 
+from holdfast.clusters.asleep import AWAKE_SIZE
 from holdfast.faults.janitor_agent.restoring import MANAGER, fields_of
-from holdfast_lab.delivery import AWAKE_SIZE, STAMP
+from holdfast_lab.delivery import STAMP
 
 NEIGHBOUR = "next-door"
 OURS = f"{MANAGER} (Update)"

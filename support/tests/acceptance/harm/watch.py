@@ -11,10 +11,10 @@ from hamcrest import equal_to
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK, eventually
 from holdfast.clusters import fault_log
+from holdfast.clusters.asleep import is_asleep
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.observer import OWN_IMAGE
-from holdfast_lab.delivery import is_asleep
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.harm import team_data
 from support.tests.acceptance.harm.comparison import NEIGHBOUR, differences, excused, redelivered, states

@@ -14,7 +14,6 @@ from holdfast.base.progress import Steps
 from holdfast.programs import toolchain
 from holdfast.programs.cache import remove
 from holdfast.programs.commands import CommandFailed, run
-from holdfast_lab.embedded.host import memory_gib
 
 COMPILERS = (os.cpu_count() or 1) + 1  # at once; one more than processors, for the time in which one waits for the disk
 _CACHES = ("go-build", "go-mod")
@@ -97,6 +96,11 @@ class Go:
         path = re.sub(r"!(.)", lambda letter: letter[1].upper(), unquote(url))
         pinned = (line.split()[0] for line in (self.source / "go.sum").read_text().splitlines())
         return max((name for name in pinned if path.endswith(f"/{name}")), key=len, default=_without_credentials(path))
+
+
+def memory_gib() -> float:
+    """The host's memory in GiB."""
+    return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
 
 
 def is_final(url: str, status: int, proxies: str) -> bool:

@@ -1,0 +1,117 @@
+"""Compiles a Go program from pinned modules, once: the result is cached under a digest of its source."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.locks import alone
+from holdfast.base.progress import Steps
+from holdfast.programs import go
+from holdfast.programs.cache import DIGITS, build_once, digest, keep_newest
+from holdfast.programs.commands import CommandFailed
+
+
+@dataclass(frozen=True)
+class Patch:
+    """A text that is replaced in one file of a Go module before it is compiled."""
+
+    module: str
+    file: str
+    old: str
+    new: str
+
+
+@dataclass(frozen=True)
+class Program:
+    """A Go program to build."""
+
+    name: str
+    package: str
+    usually_s: float  # on two cores
+    source: Path  # the folder of the module that pins everything that it consists of
+    link_flags: str = ""
+    patch: Patch | None = None
+    tags: str = ""  # of Go, with commas: what is left out
+    seldom_run: Sequence[str] = ()  # packages that are compiled without inlining
+
+
+def key_of(program: Program) -> str:
+    """Digest of everything from which a program is built."""
+    return digest([program.source, program.package, program.link_flags])
+
+
+def path_of(program: Program, cache: Path) -> Path:
+    """Where the built program lies, or will lie."""
+    return cache / "programs" / f"{program.name}-{key_of(program)}"
+
+
+def build(program: Program, cache: Path, steps: Steps, architecture: str = "") -> Path:
+    """Build one program unless it is there; refuses naming the missing module, or with the compiler's last words.
+
+    `architecture` is that of the nodes on which it is to run, as Go calls it; empty: that of this host.
+    """
+    built = path_of(program, cache)
+    target = built.with_name(f"{built.name}-{architecture}") if architecture else built
+    if target.exists():
+        return target
+    with compiler(program, cache, steps) as tool:
+        if not target.exists():  # another process may have built it meanwhile
+            download(tool, steps)
+            with steps.step(f"compiling {program.name}", usually_s=program.usually_s):
+                build_once(target, lambda unfinished: compile_into(tool, [program], unfinished, architecture))
+            keep(program, target)
+            go.forget(cache)
+    return target
+
+
+@contextmanager
+def compiler(program: Program, cache: Path, steps: Steps) -> Iterator[go.Go]:
+    """Lends Go to one caller at a time: a build takes all processors and half of the memory, and clears Go's caches."""
+    name = program.source.name
+    with alone(cache / "programs" / ".go.lock"):
+        try:
+            yield go.Go.for_module(program.source, cache, steps)
+        except go.ModuleUnavailable as refused:
+            raise Refusal(
+                f"{name} cannot be built: the Go module proxy refuses {refused}.",
+                f"Use a GOPROXY that serves it, or pin a served version in {program.source / 'go.mod'}.",
+                ExitCode.BUILD_FAILED,
+            ) from refused
+        except CommandFailed as failed:
+            advice = "the Go module proxy answers" if "download" in failed.command else "the disk has space"
+            raise Refusal(
+                f"{name} could not be built: {failed}.",
+                f"Check that {advice}, then run the same command again: what was built stays.",
+                ExitCode.BUILD_FAILED,
+            ) from failed
+
+
+def download(tool: go.Go, steps: Steps) -> None:
+    """Downloads the pinned modules, as a step of its own."""
+    with steps.step(f"downloading the Go modules of {tool.source.name}", usually_s=20):
+        tool.download()
+
+
+def compile_into(tool: go.Go, wanted: Sequence[Program], target: Path, architecture: str = "") -> None:
+    """Compiles programs of one module into a folder, or a single one into a file."""
+    for program in wanted:
+        if patch := program.patch:  # in our own copy of the modules, which goes after the build
+            file = tool.folder_of(patch.module) / patch.file
+            patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no half of it
+            patched.write_text(file.read_text().replace(patch.old, patch.new))
+            patched.replace(file)
+    # Without DWARF, compiling takes a sixth less time.
+    flags = ["-trimpath", f"-p={go.COMPILERS}", "-gcflags=all=-dwarf=false"]
+    flags += [",".join(["-tags=providerless", *(program.tags for program in wanted if program.tags)])]
+    flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in wanted[0].seldom_run]
+    flags += [" ".join(["-ldflags=-s -w", *(program.link_flags for program in wanted)])]
+    tool.build(*flags, "-o", target, *(program.package for program in wanted), architecture=architecture)
+
+
+def keep(program: Program, built: Path) -> None:
+    """Keeps this build of a program, and removes all but the newest of its others."""
+    keep_newest(built, f"{program.name}-{'[0-9a-f]' * DIGITS}*")
