@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.limits import Limits
 from holdfast.base.paths import cache_dir, state_dir
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
@@ -34,8 +33,8 @@ class Choice:
     platform: ClusterProvider
     why: str  # follows "because"
 
-    def connect(self, within: float = 4.0) -> Cluster:
-        """A client whose server has answered once, `within` seconds at most. Raises Refusal."""
+    def connect(self, within: float | None = None) -> Cluster:
+        """A client whose server has answered once, `within` seconds at most (default: the limit). Raises Refusal."""
         return Cluster.connect(self.files, self.context or None, within)
 
     @property
@@ -79,7 +78,7 @@ def settle_profiles(where: Choice) -> Mapping[str, Profile]:
     if where.profiles:
         return where.profiles
     try:
-        names = sorted(lab.installed().delivered(where.connect(Limits().connect)).keys() & set(known_profiles()))
+        names = sorted(lab.installed().delivered(where.connect()).keys() & set(known_profiles()))
     except ApiError:  # an existing cluster may forbid listing namespaces
         names = []
     names = names or [USUAL]

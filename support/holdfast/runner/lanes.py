@@ -6,11 +6,10 @@ import os
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Mapping, Sequence
 
-from kubernetes.utils.quantity import parse_quantity
-
 from holdfast.clusters.choice import Choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.kube import ApiError
+from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import is_schedulable
 from holdfast.profiles import Profile
 from holdfast.runner.order import Unit
@@ -77,5 +76,5 @@ def room_in(where: Choice) -> int:
     machines = {
         node["status"].get("nodeInfo", {}).get("bootID") or node["metadata"]["name"]: node["status"] for node in nodes
     }
-    cores = [parse_quantity(one["allocatable"]["cpu"]) for one in machines.values()]  # type: ignore[no-untyped-call]
+    cores = [amount(one["allocatable"]["cpu"]) for one in machines.values()]
     return int(_FREE_SHARE * float(sum(cores)))

@@ -22,6 +22,7 @@ from typing import Any
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.interrupts import ONCE_MORE, handled_by, raised
 from holdfast.clusters import choice
+from holdfast.kube.authentication import RENEWAL
 from holdfast.report.dead_workers import report_lost
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.guard import NothingRunGuard
@@ -139,6 +140,9 @@ class _Crew:
 
     def run(self) -> bool:
         """Works until nothing is left; whether anything has failed."""
+        for thread in threading.enumerate():
+            if thread.name == RENEWAL:  # a credential plugin may be at work in the background
+                thread.join()
         if threading.active_count() != 1:
             raise RuntimeError(f"threads before the workers were forked: {threading.enumerate()}")
         with handled_by(raised):

@@ -21,7 +21,6 @@ from behave.step_registry import AmbiguousStep
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.interrupts import end_with_caller
-from holdfast.base.limits import Limits
 from holdfast.base.paths import shipped_dir, workspace_dir
 from holdfast.base.stops import StopNote
 from holdfast.clusters import choice
@@ -148,7 +147,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             if not self.config.dry_run:
                 selection.refuse_mistakes_of(self.config, shipped=False)
                 refuse_unwritable()
-                choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect(Limits().connect)
+                choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect()
             selection.refuse_mistakes_of(self.config)
         return bool(super().run_with_paths())
 
