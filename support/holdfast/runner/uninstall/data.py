@@ -29,7 +29,7 @@ _STOP_S = 15.0  # for an agent to end a run's probes and clean up after them
 
 def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, dead: Collection[str]) -> None:
     """Through the observer, so before that goes. `dead`: the profile's killed runs."""
-    observer = _observer_of(removal, profile.cluster.namespace)
+    observer = _observer_of(removal, profile)
     if removal.dry_run:
         if observer and profile.stores:
             removal.say(f"would look for holdfast's own table and keys in: {', '.join(profile.stores)}")
@@ -61,11 +61,12 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
             removal.stays(f"whatever a killed run has written into {name}", why, code)
 
 
-def _observer_of(removal: Removal, home: str) -> Observer | None:
+def _observer_of(removal: Removal, profile: Profile) -> Observer | None:
     """One that the profile has used: passwords go through it."""
+    home = profile.cluster.namespace
     own = [one for one in installed(removal.cluster, DAEMONSETS, "observer") if home in users_of(one)]
     for pods in [*(f"{INSTANCE}={one['metadata']['name']}" for one in own), f"{ROLE}=observer,!{INSTANCE}"]:
         with contextlib.suppress(ObserverError):  # another account of the team has made it, with a token for itself
-            if (observer := Observer(removal.cluster, "uninstall")).adopt(pods) and observer.agents():
+            if (observer := Observer(removal.cluster, "uninstall", [profile])).adopt(pods) and observer.agents():
                 return observer
     return None
