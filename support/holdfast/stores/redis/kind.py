@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.kube import Cluster
@@ -81,6 +81,8 @@ class RedisStore(Redis):
                 authentication.demand(self.name, host, "", error, proven=False, user=self.entry.user)
                 found.append(f"the master at {host} refuses: {error}")
             except ObserverError as error:
+                if is_own_trouble(error):
+                    raise
                 found.append(f"the master does not answer at the address that the Sentinels announce: {error}")
         return found
 
