@@ -9,6 +9,7 @@ import re
 import zipfile
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from email.parser import HeaderParser
 from functools import cache
 from pathlib import Path
 
@@ -95,11 +96,13 @@ def installed(name: str) -> Installed | None:
         distribution = importlib.metadata.distribution(name)
     except importlib.metadata.PackageNotFoundError:
         return None
-    metadata, origin = distribution.metadata, distribution.read_text("direct_url.json") or ""
+    text = distribution.read_text("METADATA") or distribution.read_text("PKG-INFO") or ""
+    metadata = HeaderParser().parsestr(text.partition("\n\n")[0])  # the README that follows is slow to parse
+    origin = distribution.read_text("direct_url.json") or ""
     record = "" if re.search(r'"editable":\s*true', origin) else distribution.read_text("RECORD") or ""
     return Installed(
         canonicalize_name(name),
-        metadata["Version"],
+        metadata.get("Version", "0"),
         ",".join(metadata.get_all("Requires-Python") or ()),
         metadata.get_all("Requires-Dist") or (),
         Path(str(distribution.locate_file(""))),

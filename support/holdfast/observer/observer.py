@@ -77,7 +77,7 @@ class Observer:
         self.avoided: Collection[str] = ()  # nodes that the scenario may drain: they observe only if no other can
         self._agents: agents.Agents | None = None  # after `ensure`
         self._chosen = f"{ROLE}=observer"  # the labels of its agents; before `ensure`, any will do
-        self._headers: dict[str, dict[str, str]] = {}  # by pod
+        self._headers: dict[str, dict[str, str]] = {}  # by workload, whose pods share a token
         self._lately: tuple[float, Agent] | None = None  # when it was found, and the agent
         self._forwarded = False  # whether the agents are reached by port-forward
 
@@ -278,12 +278,13 @@ class Observer:
 
     def _agent_in(self, pod: Json) -> Agent:
         name = pod["metadata"]["name"]
-        if name not in self._headers:
+        workload = pod["metadata"].get("labels", {}).get(INSTANCE, name)
+        if workload not in self._headers:
             try:
-                self._headers[name] = token.headers_for(self._cluster, pod)
+                self._headers[workload] = token.headers_for(self._cluster, pod)
             except ApiError as error:
                 raise ObserverError(f"the observer's token cannot be read: {error}") from error
-        node, headers = pod["spec"]["nodeName"], self._headers[name]
+        node, headers = pod["spec"]["nodeName"], self._headers[workload]
         return Agent(self._cluster, node, name, forwarded=self._forwarded, headers=headers, profiles=self._profiles)
 
     def _in_order(self, machines: Collection[str]) -> list[str]:

@@ -33,7 +33,7 @@ _AGENT = "holdfast.observer.agent"  # its name in the bundle; the bootstrap is m
 
 def digest_of(files: Iterable[tuple[str, bytes]]) -> str:
     """Hashes paths and contents, given in the order of the paths. An archive's bytes vary with the zlib at hand."""
-    digest = hashlib.sha256()
+    digest = hashlib.blake2b(digest_size=32)  # quicker than SHA-256, and every run hashes some megabytes
     for path, content in files:
         digest.update(f"{path}\0{len(content)}\0".encode())
         digest.update(content)

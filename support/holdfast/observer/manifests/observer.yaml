@@ -38,6 +38,7 @@ spec:
           ports: [{name: http, containerPort: 8088}]
           terminationMessagePolicy: FallbackToLogsOnError  # `describe` tells what an image lacks
           readinessProbe: {httpGet: {path: /ready, port: http}, periodSeconds: 2, timeoutSeconds: 2}
+          # The agent takes 50 MB, or 80 with four more clients, and each PostgreSQL writer 22.
           resources: {requests: {cpu: 120m, memory: 64Mi}, limits: {memory: 256Mi}}  # no CPU limit: it must not be late
           securityContext:
             readOnlyRootFilesystem: true
@@ -48,4 +49,4 @@ spec:
             - {name: lines, mountPath: /var/lib/observer}
       volumes:
         - {name: agent, configMap: {name: THE-NAME}}
-        - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # a minute of 300 attempts per second takes 6 MB; the bundle 10
+        - {name: lines, emptyDir: {sizeLimit: 512Mi}}  # a minute of 300 attempts per second takes 6 MB; the bundle 15 to 30

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import cache_dir, examples_dir, is_checkout, is_own, package_dir, shipped_dir, workspace_dir
+from holdfast.clusters import lab
 from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest, keep_newest
 from holdfast.programs.commands import CommandFailed, run
@@ -27,7 +28,8 @@ def suite(project: str, named: Iterable[Path]) -> dict[str, Path | str]:
     home, own = workspace_dir(), list(filter(is_own, named))
     if outside := [file for file in own if not file.is_relative_to(home)]:
         raise Refusal(f"{outside[0]} is outside the workspace {home}.", "Move it there.", ExitCode.USAGE)
-    contents: dict[str, Path | str] = {f"{PACKAGES}/{one.name}": one for one in (package_dir(), examples_dir())}
+    folders = (package_dir(), package_dir().with_name(lab.PACKAGE), examples_dir())
+    contents: dict[str, Path | str] = {f"{PACKAGES}/{folder.name}": folder for folder in folders}
     if is_checkout():
         contents |= {f"{SHIPPED}/{name}": shipped_dir() / name for name in ("features", "steps")}
     names = [*_SETTINGS, *(["support/__init__.py"] if home == shipped_dir() else _FOLDERS)]

@@ -33,6 +33,7 @@ from holdfast.observer.distributions import PodPython
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.profiles.actions import placeholders
+from holdfast.programs import optional
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
 from holdfast.runner.equipment import IMAGE_VARIABLE, source_of_pods
@@ -44,7 +45,6 @@ from holdfast.runner.order import SEED_VARIABLE, chosen_tags, seed_from
 from holdfast.runner.rbac import uses_of
 from holdfast.runner.reading import selection
 from holdfast.runner.rerun import DONE, RED_STEP
-from holdfast_lab import optional
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 _EVERY_S = 2.0  # seconds between two questions: each starts a Python in the pod
